@@ -62,11 +62,16 @@ func Open(cfg Config) (*Server, error) {
 // ServeHTTP implements [http.Handler].
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	r = wire.SelectEnvironment(r)
-	if s.requests == nil || strings.HasPrefix(r.URL.Path, "/_sim/") {
+	switch {
+	case strings.HasPrefix(r.URL.Path, "/_sim/"):
 		s.mux.ServeHTTP(w, r)
-		return
+	case s.carrier.Injector.Current().Unavailable:
+		http.Error(w, "Service Unavailable", http.StatusServiceUnavailable)
+	case s.requests != nil:
+		s.requests.Serve(s.mux, w, r)
+	default:
+		s.mux.ServeHTTP(w, r)
 	}
-	s.requests.Serve(s.mux, w, r)
 }
 
 // Entries returns a copy of the ledger entries that are on disk, oldest first.

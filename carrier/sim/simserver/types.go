@@ -57,6 +57,8 @@ const (
 	OutOfFunds        = fault.OutOfFunds
 	AccountRefused    = fault.AccountRefused
 	RefuseGeneric     = fault.RefuseGeneric
+	UpstreamOutage    = fault.UpstreamOutage
+	UnexplainedOutage = fault.UnexplainedOutage
 	PaidButFailed     = fault.PaidButFailed
 	MissingPieces     = fault.MissingPieces
 	Pending           = fault.Pending

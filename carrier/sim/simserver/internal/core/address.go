@@ -53,6 +53,9 @@ var (
 
 // serves reports whether a real carrier would accept the destination. It checks only parcels from the US.
 func (d Dialect) serves(o ledger.Order) bool {
+	if shipsTo(o, undeliverableStreet) {
+		return false
+	}
 	if d.Paths == nil || o.ShipFrom.Country != "US" {
 		return true
 	}
@@ -68,4 +71,8 @@ func (d Dialect) serves(o ledger.Order) bool {
 	}
 	overseas := to.State != o.ShipFrom.State && usOverseas.MatchString(to.PostalCode) && o.WeightG > 454
 	return o.Customs || !military && !overseas
+}
+
+func shipsTo(o ledger.Order, street string) bool {
+	return o.ShipTo != nil && strings.Contains(o.ShipTo.Street1, street)
 }

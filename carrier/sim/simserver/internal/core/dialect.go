@@ -53,12 +53,14 @@ const (
 	AlreadySold                   // the shipment can be bought only once
 	Internal                      // the outcome is unknown
 	Outage                        // the system behind the API is down
+	Unrated                       // an aggregator got no rate from its carrier, and does not say why
 )
 
 // These error messages are the same in every dialect.
 const (
 	RefusedMessage        = "The phone number is invalid."
 	OutageMessage         = "The carrier is not responding. Try again later."
+	UnratedMessage        = "Unable to complete the request."
 	OutOfFundsMessage     = "The payment failed."
 	AccountRefusedMessage = "The account cannot buy labels."
 )
@@ -81,7 +83,14 @@ func (d Dialect) Unstored() Dialect {
 }
 
 func (p Purchase) fail(w http.ResponseWriter, r *http.Request, f Failure) {
-	if respond := p.Dialect.Failures[f]; respond != nil {
+	p.Dialect.Failures.respond(w, r, f)
+}
+
+func (failures Failures) respond(w http.ResponseWriter, r *http.Request, f Failure) {
+	if f == Unrated && failures[f] == nil {
+		f = Internal // The dialect is not an aggregator's.
+	}
+	if respond := failures[f]; respond != nil {
 		respond(w, r)
 	}
 }

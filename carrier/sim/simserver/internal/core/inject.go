@@ -31,6 +31,8 @@ func (c *Carrier) failBeforeCharge(w http.ResponseWriter, r *http.Request, p Pur
 		p.fail(w, r, Refused)
 	case fault.UpstreamOutage:
 		p.fail(w, r, Outage)
+	case fault.UnexplainedOutage:
+		p.fail(w, r, Unrated)
 	case fault.OutOfFunds:
 		p.fail(w, r, OutOfFunds)
 	case fault.AccountRefused:

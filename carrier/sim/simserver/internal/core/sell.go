@@ -49,6 +49,9 @@ func (c *Carrier) Sell(w http.ResponseWriter, r *http.Request, p Purchase) {
 		return
 	}
 	p.fault = c.Injector.Draw()
+	if p.fault == "" && shipsTo(p.Order, unratableStreet) {
+		p.fault = fault.UnexplainedOutage
+	}
 	c.Delay()
 	if _, known := c.ByKey(p.Key); known && (p.fault == fault.Refuse || p.fault == fault.RefuseGeneric || p.fault == fault.OverPrice) {
 		p.fault = "" // A replay is never refused or repriced.

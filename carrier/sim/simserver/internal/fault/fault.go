@@ -48,8 +48,11 @@ const (
 	// RefuseGeneric refuses the order without a specific error code.
 	RefuseGeneric Fault = "refuse_generic"
 
-	// UpstreamOutage reports that the system behind the API is down. At EasyPost, it also leaves new shipments without rates.
+	// UpstreamOutage reports that the system behind the API is down. It also applies to requests for rates.
 	UpstreamOutage Fault = "upstream_outage"
+
+	// UnexplainedOutage is an UpstreamOutage that an aggregator reports in the same way as a parcel that cannot be rated.
+	UnexplainedOutage Fault = "unexplained_outage"
 
 	// PaidButFailed charges for a label that is never made. Only the Easyship dialect has it.
 	PaidButFailed Fault = "paid_but_failed"
@@ -65,7 +68,7 @@ const (
 var allFaults = []Fault{
 	Refuse, RateLimited, ErrorBeforeCharge, ErrorAfterCharge, ResetBeforeCharge, ResetAfterCharge,
 	HangBeforeCharge, HangAfterCharge, Malformed, Truncated, WrongReference, NoTracking, OverPrice,
-	ChargeLate, OutOfFunds, AccountRefused, RefuseGeneric, PaidButFailed, MissingPieces, UpstreamOutage,
+	ChargeLate, OutOfFunds, AccountRefused, RefuseGeneric, PaidButFailed, MissingPieces, UpstreamOutage, UnexplainedOutage,
 }
 
 var trackFaults = []Fault{RateLimited, AccountRefused, ErrorBeforeCharge, ResetBeforeCharge, HangBeforeCharge}
@@ -92,6 +95,9 @@ type Faults struct {
 	// Each API call takes LatencyMS plus a uniformly random delay of up to LatencySpreadMS.
 	LatencyMS       int `json:"latency_ms,omitzero"`
 	LatencySpreadMS int `json:"latency_spread_ms,omitzero"`
+
+	// Unavailable makes a gateway respond to every API call with status 503.
+	Unavailable bool `json:"unavailable,omitzero"`
 
 	// LookupLagMS is how old a charge must be before a lookup shows it.
 	LookupLagMS int `json:"lookup_lag_ms,omitzero"`

@@ -56,8 +56,10 @@ func (in *Injector) DrawManifest() Fault { return in.draw(&in.current.ManifestRu
 // DrawTrack is [Injector.Draw] for a tracking request.
 func (in *Injector) DrawTrack() Fault { return in.draw(&in.current.TrackRules) }
 
-// DrawOutage reports whether a request that precedes a purchase gets [UpstreamOutage]. It uses up no other rule.
-func (in *Injector) DrawOutage() bool { return in.draw(&in.current.Rules, UpstreamOutage) != "" }
+// DrawOutage returns the outage that a request for rates gets, or "". It uses up no other rule.
+func (in *Injector) DrawOutage() Fault {
+	return in.draw(&in.current.Rules, UpstreamOutage, UnexplainedOutage)
+}
 
 func (in *Injector) draw(rules *[]Rule, only ...Fault) Fault {
 	in.mu.Lock()

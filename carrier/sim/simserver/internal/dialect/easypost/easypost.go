@@ -98,7 +98,7 @@ func (s *server) create(w http.ResponseWriter, r *http.Request) {
 	sh := s.newShipment(r, body)
 	if body.Shipment.Service == "" {
 		s.Delay()
-		sh.Rates, sh.Messages = s.injectOutage(sh.Rates)
+		sh.Rates, sh.Messages = s.injectOutage(sh.ToAddress, sh.Rates)
 		s.add(sh)
 		s.Prepared.Save(name, sh)
 		wire.Reply(w, http.StatusCreated, sh)

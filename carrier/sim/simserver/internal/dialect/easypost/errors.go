@@ -15,7 +15,8 @@ var failures = core.Failures{
 	// https://github.com/EasyPost/easypost-csharp/issues/80
 	core.Refused: refusal(http.StatusBadRequest, "SHIPMENT.POSTAGE.FAILURE", core.RefusedMessage),
 	// https://www.easypost.com/what-happens-when-a-carrier-fails-upstream-from-the-API gives the status. The code is assumed.
-	core.Outage: refusal(http.StatusBadRequest, "SHIPMENT.POSTAGE.FAILURE", core.OutageMessage),
+	core.Outage:  refusal(http.StatusBadRequest, "SHIPMENT.POSTAGE.FAILURE", core.OutageMessage),
+	core.Unrated: refusal(http.StatusBadRequest, "SHIPMENT.POSTAGE.FAILURE", core.UnratedMessage),
 
 	core.OutOfFunds:     refusal(http.StatusPaymentRequired, "PAYMENT_REQUIRED", core.OutOfFundsMessage),
 	core.AccountRefused: refusal(http.StatusForbidden, "APIKEY.INACTIVE", core.AccountRefusedMessage),
@@ -26,15 +27,20 @@ var failures = core.Failures{
 	core.TimedOut: refusal(http.StatusUnprocessableEntity, "SHIPMENT.POSTAGE.TIMED_OUT", "The carrier did not answer in time."),
 }
 
-// injectOutage returns the rates unchanged, unless it draws an outage. Each carrier then has a message instead of its rates.
+// injectOutage returns the rates unchanged, unless rating fails. Each carrier then has a message instead of its rates.
 // Sources: the page on upstream failures above, and https://docs.easypost.com/docs/shipments/messages.
-func (s *server) injectOutage(rates []shipmentRate) (_ []shipmentRate, messages []wire.Object) {
-	if !s.Injector.DrawOutage() {
+func (s *server) injectOutage(to address, rates []shipmentRate) (_ []shipmentRate, messages []wire.Object) {
+	failure, fails := s.RatingFailure(wire.Encode(to))
+	if !fails {
 		return rates, nil
+	}
+	message := core.UnratedMessage
+	if failure == core.Outage {
+		message = core.OutageMessage
 	}
 	for _, r := range slices.CompactFunc(rates, func(a, b shipmentRate) bool { return a.Carrier == b.Carrier }) {
 		messages = append(messages, wire.Object{
-			"carrier": r.Carrier, "carrier_account_id": r.CarrierAccountID, "type": "rate_error", "message": core.OutageMessage,
+			"carrier": r.Carrier, "carrier_account_id": r.CarrierAccountID, "type": "rate_error", "message": message,
 		})
 	}
 	return nil, messages

@@ -102,7 +102,7 @@ func (s *server) createOrder(w http.ResponseWriter, r *http.Request) {
 	for i, rate := range o.Rates {
 		o.Rates[i].Rate = wire.Decimal(tariff.Total(rate.Service, o.weights()))
 	}
-	o.Rates, o.Messages = s.injectOutage(o.Rates)
+	o.Rates, o.Messages = s.injectOutage(o.ToAddress, o.Rates)
 	s.addOrder(o)
 	s.Prepared.Save(orderSection, o)
 	wire.Reply(w, http.StatusCreated, o)

@@ -29,7 +29,7 @@ type server struct {
 func Register(mux *http.ServeMux, c *core.Carrier) {
 	s := &server{Carrier: c, failed: map[string]storedFailure{}}
 	wire.Routes{
-		"POST /easyship/2023-01/rates":                 s.Quoting(s.rates),
+		"POST /easyship/2023-01/rates":                 s.Rating(failures, s.Quoting(s.rates)),
 		"POST /easyship/2023-01/shipments":             s.replayFailures(s.buy),
 		"GET /easyship/2023-01/shipments":              s.list,
 		"GET /easyship/2023-01/shipments/{id}":         s.show,

@@ -16,6 +16,10 @@ var failures = core.Failures{
 	core.Outage: func(w http.ResponseWriter, _ *http.Request) {
 		refuse(w, http.StatusInternalServerError, "internal_server_error", "Something went wrong.", core.OutageMessage)
 	},
+	// Public clients, such as shipzil, record this response for a quote without rates. It is assumed for purchases and outages.
+	core.Unrated: func(w http.ResponseWriter, _ *http.Request) {
+		refuseInvalid(w, "No shipping solutions available based on the information provided")
+	},
 	core.Undeliverable: func(w http.ResponseWriter, _ *http.Request) {
 		refuseInvalid(w, "The destination address is not served by the courier.")
 	},

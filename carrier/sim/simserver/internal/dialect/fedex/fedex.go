@@ -32,7 +32,7 @@ func Register(mux *http.ServeMux, c *core.Carrier) {
 	wire.Routes{
 		"POST /fedex/ship/v1/shipments":       s.buy,
 		"PUT /fedex/ship/v1/shipments/cancel": s.cancel,
-		"POST /fedex/rate/v1/rates/quotes":    s.rates,
+		"POST /fedex/rate/v1/rates/quotes":    s.Rating(failures, s.rates),
 		"PUT /fedex/ship/v1/endofday/{$}":     s.closeGround,
 		"POST /fedex/ship/v1/endofday/{$}":    s.reprint,
 	}.Require(s.HasBearer(name), unauthorized).Require(notFrom(trackingProject), forbidden).Register(mux)

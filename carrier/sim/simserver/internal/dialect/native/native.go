@@ -26,7 +26,7 @@ func Register(mux *http.ServeMux, c *core.Carrier) {
 		"POST /labels":           s.buy,
 		"GET /labels":            s.find,
 		"POST /labels/{id}/void": s.void,
-		"POST /rates":            s.Quoting(s.rates),
+		"POST /rates":            s.Rating(dialect.Failures, s.Quoting(s.rates)),
 
 		"GET /labels/{id}/pieces": s.pieces,
 		"POST /manifests":         s.manifest,

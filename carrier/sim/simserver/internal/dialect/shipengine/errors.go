@@ -16,12 +16,24 @@ var failures = core.Failures{
 	core.Refused:       refusal(http.StatusBadRequest, "carrier", "business_rules", "unspecified", relayed+core.RefusedMessage),
 	// ShipEngine's guide to errors gives 5xx for a carrier's failure. https://www.shipengine.com/docs/errors/codes/ explains the fields.
 	core.Outage: refusal(http.StatusInternalServerError, "carrier", "system", "unspecified", relayed+core.OutageMessage),
+	// The specification lists this code. That an outage can cause it is assumed.
+	core.Unrated: refusal(http.StatusBadRequest, name, "business_rules", "no_rates_returned", core.UnratedMessage),
 
 	core.OutOfFunds:     refusal(http.StatusBadRequest, name, "business_rules", "insufficient_funds", core.OutOfFundsMessage),
 	core.AccountRefused: refusal(http.StatusBadRequest, name, "business_rules", "subscription_inactive", core.AccountRefusedMessage),
 	core.RateLimited:    refusal(http.StatusTooManyRequests, name, "system", "rate_limit_exceeded", "Too many requests."),
 	core.TimedOut:       refusal(http.StatusGatewayTimeout, "carrier", "system", "unspecified", "The carrier did not answer in time."),
 	core.Internal:       refusal(http.StatusInternalServerError, name, "system", "unspecified", "Something went wrong."),
+}
+
+// A quote lists a carrier's error in place of its rates: https://github.com/ShipEngine/shipengine-dotnet/issues/71
+var ratingFailures = core.Failures{core.Outage: withoutRates(core.OutageMessage), core.Unrated: withoutRates(core.UnratedMessage)}
+
+func withoutRates(message string) http.HandlerFunc {
+	return func(w http.ResponseWriter, _ *http.Request) {
+		failure := apiError{Source: "carrier", Type: "business_rules", Code: "unspecified", Message: relayed + message}
+		wire.Reply(w, http.StatusOK, wire.Object{"rate_response": wire.Object{"rates": []wire.Object{}, "errors": []apiError{failure}}})
+	}
 }
 
 var (

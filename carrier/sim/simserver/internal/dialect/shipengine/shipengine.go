@@ -31,7 +31,7 @@ func Register(mux *http.ServeMux, c *core.Carrier) {
 	s := &server{Carrier: c, prepared: map[string]shipment{}, byExternal: map[string]string{}}
 	ledger.Restore(c.Prepared, name, s.addLocked)
 	wire.Routes{
-		"POST /shipengine/v1/rates":                               s.Quoting(s.rates),
+		"POST /shipengine/v1/rates":                               s.Rating(ratingFailures, s.Quoting(s.rates)),
 		"POST /shipengine/v1/shipments":                           s.create,
 		"GET /shipengine/v1/shipments/{id}":                       s.show,
 		"GET /shipengine/v1/shipments/external_shipment_id/{ext}": s.show,

@@ -28,7 +28,7 @@ func Register(mux *http.ServeMux, c *core.Carrier) {
 		"DELETE /ups/api/shipments/v2409/void/cancel/{id}":    s.void,
 		"POST /ups/api/labels/v1/recovery":                    s.recoverLabel,
 		"GET /ups/api/track/v1/reference/details/{reference}": s.track,
-		"POST /ups/api/rating/v2409/{option}":                 s.rates,
+		"POST /ups/api/rating/v2409/{option}":                 s.Rating(failures, s.rates),
 		"GET /ups/api/track/v1/details/{number}":              s.trackNumber,
 	}.Require(s.HasBearer(name), unauthorized).Register(mux)
 }

@@ -40,7 +40,7 @@ func Register(mux *http.ServeMux, c *core.Carrier) {
 	mux.HandleFunc("POST /usps/oauth2/v3/token", s.token)
 	wire.Routes{
 		"POST /usps/payments/v3/payment-authorization": s.authorizePayment,
-		"POST /usps/shipments/v3/options/search":       s.rates,
+		"POST /usps/shipments/v3/options/search":       s.Rating(failures, s.rates),
 		"POST /usps/scan-forms/v3/scan-form":           s.scanForm,
 		"POST /usps/tracking/v3r2/tracking":            s.track,
 	}.Require(s.HasBearer(name), noAccessToken).Register(mux)
