@@ -53,8 +53,8 @@ type Result struct {
 	// has run out. Only beside NotBought.
 	Renew bool
 
-	// AboutOrder is true if the refusal is about this very order, and says nothing of the carrier's
-	// health: it does not count towards the carrier being down. Only beside NotBought.
+	// AboutOrder is true if the order may have caused the refusal. Unless Renew is set, an outage may have caused it
+	// too, and the account's other orders decide. It is false if the carrier has certainly failed. Only with NotBought.
 	AboutOrder bool
 
 	// AccountFault is set if the carrier refused the call because of the account. Only with NotBought.

@@ -15,7 +15,7 @@ type refusal struct {
 	code    string
 	outcome carrier.Outcome
 	renew   bool // what was prepared can no longer be bought
-	order   bool // about this order, and nobody else's: [carrier.Result.AboutOrder]
+	order   bool // see [carrier.Result.AboutOrder]
 }
 
 const (
@@ -104,7 +104,7 @@ func (a *Adapter) judge(p carrier.Purchase, answer carrierhttp.Answer) carrier.R
 	result := c.result(p, answer)
 	result.Outcome, result.Renew, result.AboutOrder = row.outcome, row.renew, row.order
 	result.AccountFault = accountFault(result)
-	return result
+	return answer.AttributePurchase(result, p.Shipment)
 }
 
 // result is what an error answer says, before it is judged.

@@ -54,7 +54,8 @@ func (a *Adapter) judgePrepared(p carrier.Purchase, answer carrierhttp.Answer) c
 		refusal := c.result(p, answer)
 		refusal.Outcome, refusal.AboutOrder = classifyPrepared(answer.Status, c.Code)
 		refusal.AccountFault = accountFault(refusal)
-		return carrier.Preparation{Refusal: answer.Refusal(refusal)}
+		refusal = carrierhttp.AttributeUnsold(answer.Refusal(refusal), answer.UnredactedReason(), p.Shipment)
+		return carrier.Preparation{Refusal: refusal}
 	}
 	if p.Shipment.Pieces != nil {
 		return a.judgePreparedOrder(p, answer)
@@ -85,13 +86,13 @@ func (a *Adapter) judgeRates(p carrier.Purchase, s shipment) carrier.Preparation
 	offered, cost, ok := a.choose(s.Rates.Value, p.Shipment.Service)
 	limit := p.Shipment.MaxCostCents
 	switch {
-	case !ok && a.rated(s.Rates.Value):
+	case !ok && a.rated(s.Rates.Value) && !carrierhttp.MentionsFailure(a.reason(s), p.Shipment):
 		return refused(carrier.Rejected, codeNoRate, a.notOffered(s.Rates.Value, p.Shipment.Service))
 	case !ok:
-		// What kept the carrier from rating may be the shipment, or an outage of its own: so nothing is
-		// final. EasyPost itself is well, and other orders must not wait for this one.
+		// Either the shipment or an outage may have kept the carrier from rating.
 		unrated := refused(carrier.NotBought, codeNoRates, carrierhttp.Redact(a.reason(s), p.Shipment))
 		unrated.Refusal.AboutOrder = true
+		unrated.Refusal = carrierhttp.AttributeUnsold(unrated.Refusal, a.reason(s), p.Shipment)
 		return unrated
 	case cost.Currency != a.cfg.Currency:
 		return refused(carrier.Rejected, codeRateCurrency, "the rate is not in the account's currency")

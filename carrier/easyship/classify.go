@@ -46,7 +46,7 @@ func (a *Adapter) judge(p carrier.Purchase, answer carrierhttp.Answer) carrier.R
 	if answer.Status == http.StatusTooManyRequests {
 		result.RetryAfter = cmp.Or(result.RetryAfter, untilReset(answer))
 	}
-	return result
+	return answer.AttributePurchase(result, p.Shipment)
 }
 
 // The bounds of a pause that a 429 does not name itself. Limits are counted by the second and by the

@@ -48,7 +48,8 @@ func (a *Adapter) judgeFailure(p carrier.Purchase, s shipment, metaErrors jsonte
 	case carrierhttp.MentionsFunds(result.Message):
 		result.Outcome, result.AccountFault = carrier.NotBought, carrier.OutOfFunds
 	default:
-		result.Outcome = carrier.Rejected
+		result.Outcome, result.AboutOrder = carrier.NotBought, true
+		result = carrierhttp.AttributeUnsold(result, reason, p.Shipment)
 	}
 	return result, true
 }

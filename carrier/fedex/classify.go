@@ -65,7 +65,7 @@ func judge(p carrier.Purchase, currency string, a carrierhttp.Answer) carrier.Re
 	if a.Status == http.StatusTooManyRequests {
 		result.RetryAfter = cmp.Or(result.RetryAfter, window)
 	}
-	return result
+	return a.AttributePurchase(result, p.Shipment)
 }
 
 func classify(status int, found complaints) carrier.Outcome {

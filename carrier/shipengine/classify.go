@@ -3,7 +3,6 @@ package shipengine
 import (
 	"cmp"
 	"net/http"
-	"regexp"
 	"slices"
 	"strings"
 
@@ -16,7 +15,7 @@ type row struct {
 	outcome carrier.Outcome
 	fault   carrier.AccountFault
 	renew   bool // what was prepared can no longer be bought
-	order   bool // about this order, and nobody else's: [carrier.Result.AboutOrder]
+	order   bool // see [carrier.Result.AboutOrder]
 }
 
 // byStatus are the statuses that prove it alone, whatever the body holds.
@@ -30,7 +29,7 @@ var byStatus = map[int]row{
 // byCode classifies every error_code of the specification that a purchase can meet. It applies only to
 // 4xx responses, because a 5xx may come after the purchase. Meanings are inferred from the names.
 var byCode = index(map[row]string{
-	{outcome: carrier.Rejected}: `field_value_required invalid_field_value invalid_address no_rates_returned
+	{outcome: carrier.Rejected}: `field_value_required invalid_field_value invalid_address
 		invalid_string_length carrier_conflict carrier_not_supported confirmation_not_supported field_conflict
 		identifiers_must_match invalid_identifier label_images_not_supported request_body_required
 		return_label_not_supported customs_items_required incompatible_paired_labels invalid_charge_event
@@ -41,6 +40,8 @@ var byCode = index(map[row]string{
 		carrier_not_connected carrier_disconnected invalid_billing_plan subscription_inactive trial_expired`,
 	{outcome: carrier.NotBought, fault: carrier.Throttled}: `rate_limit_exceeded`,
 	{outcome: carrier.NotBought, renew: true, order: true}: `not_found`,
+	// A carrier that is down returns no rates either.
+	{outcome: carrier.NotBought, order: true}: `no_rates_returned`,
 	// These may follow a purchase, by this call or an earlier one.
 	{outcome: carrier.Unknown}: `invalid_status identifier_conflict meter_failure insurance_failure timeout unknown`,
 })
@@ -55,11 +56,6 @@ func index(groups map[row]string) map[string]row {
 	return rows
 }
 
-// outage matches the message of a carrier that failed, and so may have sold a label. ShipEngine may relay it with the
-// same type and code as a refusal.
-var outage = regexp.MustCompile(`(?i)\b(timed? ?out|status code 5\d\d|try again later|temporarily|not respond(ing)?|general failure|` +
-	`(currently|service|system is) unavailable|(internal|server|unexpected|unknown) error)\b`)
-
 // classify judges an error by its code or, if that is unspecified or unlisted, by source and type.
 func (e wireError) classify(status int) row {
 	if r, listed := byCode[e.Code]; listed {
@@ -67,7 +63,7 @@ func (e wireError) classify(status int) row {
 	}
 	known := e.Source == "carrier" || e.Source == "shipengine" || strings.EqualFold(e.Source, "shipstation")
 	switch {
-	case status != http.StatusBadRequest, e.Code == "", e.Type == "system", outage.MatchString(e.Message):
+	case status != http.StatusBadRequest, e.Code == "", e.Type == "system", e.carrierFailed:
 	case e.aboutFunds:
 		return row{outcome: carrier.NotBought, fault: carrier.OutOfFunds}
 	case e.Type == "account_status", e.Type == "security":
@@ -78,10 +74,11 @@ func (e wireError) classify(status int) row {
 	return row{outcome: carrier.Unknown}
 }
 
-// markFunds marks the errors whose message blames the balance.
-func (c wireErrors) markFunds(s carrier.Shipment) wireErrors {
+// markCauses marks the errors whose message blames the balance or the carrier's system.
+func (c wireErrors) markCauses(s carrier.Shipment) wireErrors {
 	for i, e := range c {
 		c[i].aboutFunds = carrierhttp.MentionsFunds(carrierhttp.Redact(e.Message, s))
+		c[i].carrierFailed = carrierhttp.MentionsFailure(e.Message, s)
 	}
 	return c
 }
@@ -97,11 +94,11 @@ func (a *Adapter) judge(p carrier.Purchase, answer carrierhttp.Answer) carrier.R
 	if answer.Status == http.StatusOK || answer.Status == http.StatusCreated {
 		return a.judgeSuccess(p, answer)
 	}
-	c := readErrors(answer).markFunds(p.Shipment)
+	c := readErrors(answer).markCauses(p.Shipment)
 	proved := classify(answer.Status, c)
 	result := c.result(p, answer)
 	result.Outcome, result.Renew, result.AboutOrder = proved.outcome, proved.renew, proved.order
-	return result
+	return answer.AttributePurchase(result, p.Shipment)
 }
 
 // classify believes the weakest of several errors: one that is not understood leaves all in doubt.
@@ -158,7 +155,7 @@ type wireError struct {
 	Code    string `json:"error_code"`
 	Message string `json:"message"`
 
-	aboutFunds bool
+	aboutFunds, carrierFailed bool
 }
 
 type wireErrors []wireError

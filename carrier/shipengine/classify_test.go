@@ -34,7 +34,7 @@ func TestJudgeRefusals(t *testing.T) {
 	}{
 		"InvalidAddress":      {jsonAnswer(400, errorBody("invalid_address")), carrier.Rejected, "invalid_address", false},
 		"FieldRequired":       {jsonAnswer(400, errorBody("field_value_required")), carrier.Rejected, "field_value_required", false},
-		"NoRates":             {jsonAnswer(400, errorBody("no_rates_returned")), carrier.Rejected, "no_rates_returned", false},
+		"NoRates":             {jsonAnswer(400, errorBody("no_rates_returned")), carrier.NotBought, "no_rates_returned", false},
 		"TwoRefusals":         {jsonAnswer(400, errorBody("invalid_address", "invalid_field_value")), carrier.Rejected, "invalid_address", false},
 		"InsufficientFunds":   {jsonAnswer(400, errorBody("insufficient_funds")), carrier.NotBought, "insufficient_funds", false},
 		"TermsNotAccepted":    {jsonAnswer(400, errorBody("terms_not_accepted")), carrier.NotBought, "terms_not_accepted", false},

@@ -58,14 +58,15 @@ func refused(outcome carrier.Outcome, code, message string) carrier.Preparation 
 // It never knows an unknown: a shipment that may or may not have been made costs nothing.
 func (a *Adapter) judgePrepared(p carrier.Purchase, answer carrierhttp.Answer) (made carrier.Preparation, recoverable bool) {
 	if answer.Status != http.StatusOK && answer.Status != http.StatusCreated {
-		c := readErrors(answer).markFunds(p.Shipment)
+		c := readErrors(answer).markCauses(p.Shipment)
 		refusal := c.result(p, answer)
 		refusal.Outcome, refusal.AboutOrder = classifyPrepared(answer.Status, c)
 		switch answer.Status {
 		case http.StatusBadRequest, http.StatusConflict, http.StatusUnprocessableEntity:
 			recoverable = len(c) > 0
 		}
-		return carrier.Preparation{Refusal: answer.Refusal(refusal)}, recoverable
+		refusal = carrierhttp.AttributeUnsold(answer.Refusal(refusal), answer.UnredactedReason(), p.Shipment)
+		return carrier.Preparation{Refusal: refusal}, recoverable
 	}
 	var body struct {
 		HasErrors bool       `json:"has_errors"`
@@ -76,9 +77,10 @@ func (a *Adapter) judgePrepared(p carrier.Purchase, answer carrierhttp.Answer) (
 	}
 	s := body.Shipments[0]
 	if body.HasErrors || hasErrors(s.Errors) {
-		// The errors are words without a code, and may mean anything: so nothing is final.
+		// The errors have no code, so only their text can show the cause.
 		faulty := refused(carrier.NotBought, codeShipmentErrs, carrierhttp.Reason(s.Errors, p.Shipment))
 		faulty.Refusal.AboutOrder = true
+		faulty.Refusal = carrierhttp.AttributeUnsold(faulty.Refusal, string(s.Errors), p.Shipment)
 		return faulty, true
 	}
 	return a.judgeShipment(p, s), false

@@ -16,9 +16,6 @@ var (
 	unknownCodes = []string{"20001", "20003", "120001", "120021", "190001", "250050", "300000"}
 	accountCode  = regexp.MustCompile(`^(25000\d|120100|120113|12012[12]|120415)$`)
 	paymentCode  = regexp.MustCompile(`^12040[2-8]$|^12041[234]$`)
-
-	// outage matches the messages of transient errors that the appendix does not list.
-	outage = regexp.MustCompile(`(?i)try again later|timed? ?out|temporar|system is (currently )?(unavailable|not available)`)
 )
 
 type wireError struct {
@@ -27,7 +24,7 @@ type wireError struct {
 }
 
 func (e wireError) undecided() bool {
-	return e.Code == "" || slices.Contains(unknownCodes, e.Code) || outage.MatchString(e.Message)
+	return e.Code == "" || slices.Contains(unknownCodes, e.Code)
 }
 
 // readError returns the error that proves least, or the zero error if the body is not UPS's.
@@ -54,7 +51,7 @@ func judgeRefusal(s carrier.Shipment, a carrierhttp.Answer) carrier.Result {
 	}
 	switch {
 	case a.Status == http.StatusUnauthorized, a.Status == http.StatusTooManyRequests, a.Status == http.StatusForbidden && e.Code != "":
-	case a.Status != http.StatusBadRequest, e.undecided():
+	case a.Status != http.StatusBadRequest, e.undecided(), carrierhttp.MentionsFailure(a.UnredactedReason(), s):
 		r.Outcome = carrier.Unknown
 	case accountCode.MatchString(e.Code):
 		r.AccountFault = carrier.BadCredentials

@@ -37,7 +37,8 @@ func (a *Adapter) Histories(ctx context.Context, parcels []carrier.ParcelRef) ([
 	case err != nil:
 		return nil, err
 	case answer.Status == http.StatusNotFound && e.Code != "",
-		answer.Status == http.StatusBadRequest && !e.undecided() && !accountCode.MatchString(e.Code):
+		answer.Status == http.StatusBadRequest && !e.undecided() && !accountCode.MatchString(e.Code) &&
+			!carrierhttp.MentionsFailure(answer.UnredactedReason(), carrier.Shipment{}):
 		return unknown, nil // The number is not found or not valid.
 	case answer.Status == http.StatusUnauthorized, answer.Status == http.StatusForbidden:
 		return nil, fmt.Errorf("%w; add the Tracking API to the UPS application", answer.TrackingError(carrierhttp.OwnQuota))

@@ -65,7 +65,7 @@ func judge(p carrier.Purchase, a carrierhttp.Answer) carrier.Result {
 	if result.AccountFault != "" || c.has(transientCodes) {
 		result.Outcome = carrier.NotBought
 	}
-	return result
+	return a.AttributePurchase(result, p.Shipment)
 }
 
 // complaint is the API's error body.

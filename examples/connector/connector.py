@@ -47,7 +47,7 @@ REFUSALS = {
     "unspecified": (422, "rejected"),  # Only under the conditions in is_refusal and buy.
 }
 NOT_THE_ORDER = re.compile(
-    r"timed? ?out|status code 5\d\d|try again later|temporarily|not respond|general failure|funds|balance"
+    r"timed? ?out|status code 5\d\d|try again later|temporarily|not respond|general failure|no rates|funds|balance"
     r"|(currently|service|system is) unavailable|(internal|server|unexpected|unknown) error",
     re.IGNORECASE,
 )
@@ -146,7 +146,8 @@ def prepare(order: JSON) -> str:
             return str(call("PUT", f"/shipments/{shipment_id}", shipment)["shipment_id"])
         stored = call("POST", "/shipments", {"shipments": [shipment]})["shipments"][0]
         if stored.get("errors"):
-            raise Failure("shipment_has_errors", 422, "rejected", "; ".join(stored["errors"]))
+            message = "; ".join(stored["errors"])
+            raise Failure("shipment_has_errors", 422, "" if NOT_THE_ORDER.search(message) else "rejected", message)
         return str(stored["shipment_id"])
     except Exception as error:
         failure = error if isinstance(error, Failure) else Failure(type(error).__name__)

@@ -42,7 +42,7 @@ func TestGenericRefusalsAreAboutTheOrder(t *testing.T) {
 	t.Parallel()
 	eachKind(t, func(t *testing.T, set *accounts.Set, kind string) {
 		r := buyWith(t, set, kind, simserver.RefuseGeneric)
-		require.True(t, r.Outcome == carrier.Rejected || kind == "easypost" && r.AboutOrder, "%+v", r)
+		require.Equal(t, carrier.Rejected, r.Outcome)
 		require.Contains(t, r.Message, "phone number")
 	})
 }
@@ -58,12 +58,13 @@ func TestSimulatedRefusalsNameTheirFields(t *testing.T) {
 func TestUpstreamOutageIsNoRefusal(t *testing.T) {
 	t.Parallel()
 	eachKind(t, func(t *testing.T, set *accounts.Set, kind string) {
-		r, want := buyWith(t, set, kind, "upstream_outage"), carrier.Unknown
+		r, want := buyWith(t, set, kind, simserver.UpstreamOutage), carrier.Unknown
 		if kind == "easypost" {
 			want = carrier.NotBought
 			require.Equal(t, "rating_failed", r.Code)
 		}
 		require.Equal(t, want, r.Outcome)
+		require.False(t, r.AboutOrder)
 		require.Contains(t, r.Message, "not responding")
 		require.Empty(t, set.Sim.Entries())
 		bought(t, set.Buy(t.Context(), kind, plain(kind)))

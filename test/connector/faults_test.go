@@ -50,7 +50,7 @@ func TestFaultBeforeTheCharge(t *testing.T) {
 		simserver.RateLimited:    {carrier.NotBought, carrier.Throttled},
 
 		// The connector cannot tell these from a failure after the charge.
-		"upstream_outage":           {carrier.Unknown, ""},
+		simserver.UpstreamOutage:    {carrier.Unknown, ""},
 		simserver.ErrorBeforeCharge: {carrier.Unknown, ""},
 		simserver.ResetBeforeCharge: {carrier.Unknown, ""},
 	} {
@@ -97,6 +97,21 @@ func TestUnrecognisedResponseToAPurchaseIsUnknown(t *testing.T) {
 		})
 		require.Equal(t, carrier.Unknown, r.account.Buy(t.Context(), newPurchase()).Outcome, status)
 		require.EqualValues(t, 1, calls.Load(), status)
+	}
+}
+
+func TestShipmentErrorsRejectTheOrderUnlessTheyReportAnOutage(t *testing.T) {
+	t.Parallel()
+	r := start(t)
+	for message, want := range map[string]carrier.Outcome{"No last name": carrier.Rejected, "USPS is not responding": carrier.NotBought} {
+		r.before(func(w http.ResponseWriter, req *http.Request) bool {
+			creates := strings.HasSuffix(req.URL.Path, "/shipments")
+			if creates {
+				_, _ = io.WriteString(w, `{"shipments": [{"errors": ["`+message+`"]}]}`)
+			}
+			return creates
+		})
+		require.Equal(t, want, r.account.Buy(t.Context(), newPurchase()).Outcome, message)
 	}
 }
 

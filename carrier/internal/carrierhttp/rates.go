@@ -15,6 +15,9 @@ var ErrUnreadableRates = errors.New("the carrier's response is not a list of rat
 // RatesError describes a refused quote, with the carrier's redacted message.
 func (a Answer) RatesError(s carrier.Shipment) error {
 	err := a.Err()
+	if message := a.UnredactedReason(); a.Fault() == "" && (MentionsFailure(message, s) || mentions(unratedPattern, message, s)) {
+		err = errors.New(err.Error()) // A probe would take the status of a refusal as proof that the carrier works.
+	}
 	if a.denied || a.Fault() == carrier.BadCredentials {
 		// Carriers grant access to rating separately, so this must not hold the account's purchases.
 		err = fmt.Errorf("%w: access was denied with status %d", carrier.ErrNoRates, a.Status)

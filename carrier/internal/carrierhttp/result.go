@@ -108,7 +108,8 @@ func (a Answer) Conclude(r carrier.Result, sandbox bool, understood ...string) c
 	}
 	recognised := slices.Contains(understood, r.Code) ||
 		r.Code == carrier.CodeOverPrice || r.Code == carrier.CodePaidButFailed || r.Code == carrier.CodeKeyMismatch
-	outage := !a.Whole || a.Status >= http.StatusInternalServerError || a.Status == http.StatusRequestTimeout
+	outage := !a.Whole || a.Status >= http.StatusInternalServerError || a.Status == http.StatusRequestTimeout ||
+		a.Status >= http.StatusBadRequest && mentions(outagePattern, a.UnredactedReason(), carrier.Shipment{})
 	if r.Outcome == carrier.Unknown && !recognised && !outage {
 		mediaType, _, _ := mime.ParseMediaType(a.Header.Get("Content-Type"))
 		r.Unreadable = &carrier.UnreadableResponse{
