@@ -157,7 +157,7 @@ func (o outage) play(w *world) (inFlight int) {
 		if i == parts-1 {
 			fine = min(part, 40*time.Second)
 		}
-		w.run(part-fine, max(time.Second, o.length()/180).Round(time.Second), nil)
+		w.run(part-fine, max(time.Second, o.length()/240), nil)
 		w.run(fine, time.Second, nil)
 		w.order(min(o.traffic.spread, 1), good)
 	}
