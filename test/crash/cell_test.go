@@ -144,6 +144,7 @@ func (r *report) FailNow() { runtime.Goexit() }
 type stage struct {
 	t        *testing.T
 	db, lent *pgxpool.Pool
+	dir      string
 
 	// events may outlive their cell, because a dead process retries a transaction until its patience ends.
 	events sync.WaitGroup
@@ -152,7 +153,7 @@ type stage struct {
 func newStage(t *testing.T) *stage {
 	t.Helper()
 	url := testdb.URL(t)
-	st := &stage{t: t, db: testdb.Pool(t, url), lent: lend(t, url)}
+	st := &stage{t: t, db: testdb.Pool(t, url), lent: lend(t, url), dir: t.TempDir()}
 	t.Cleanup(st.events.Wait)
 	return st
 }
@@ -175,7 +176,7 @@ func (st *stage) play(c cell) outcome {
 	turned := &atomic.Int64{}
 	log := &logged{}
 	w := &world{
-		t: r, db: st.db, lent: st.lent, events: &st.events, caller: fmt.Sprintf("caller-%d", n), class: string(c.class),
+		t: r, db: st.db, lent: st.lent, dir: st.dir, events: &st.events, caller: fmt.Sprintf("caller-%d", n), class: string(c.class),
 		now:    func() time.Time { return time.Now().Add(time.Duration(turned.Load())) },
 		turned: turned, log: log, logger: newLogger(log), patience: c.way.patience, mode: c.way.mode,
 	}

@@ -38,6 +38,9 @@ func (s *story) requireLaws() {
 	e := s.end()
 	r.Contains([]string{"purchased", "rejected", "failed"}, e.State, "L1")
 	r.True(e.Final, "L1")
+	if s.scenario.connector {
+		r.Equal("purchased", e.State, "the connector sells every valid order")
+	}
 	s.requireLedger(e)
 	s.requirePieces(e)
 	s.requireManifest(e)

@@ -9,6 +9,7 @@ import (
 	"fmt"
 	"maps"
 	"net"
+	"net/http/httptest"
 	"net/netip"
 	"slices"
 	"strings"
@@ -48,6 +49,9 @@ type process struct {
 
 	manifests  *outbox.Manifests
 	manifester *outbox.Manifester
+
+	// connector is nil unless the account is of kind http.
+	connector *httptest.Server
 
 	died, asleep, awake, buried chan struct{}
 	once                        sync.Once
@@ -93,6 +97,9 @@ func (w *world) start(faults ...breakage) *process {
 	accounts := map[string]outbox.Account{}
 	for _, name := range []string{"sim", spare} {
 		account := outbox.Account{Carrier: w.witness.lineOf(p, name), Timeout: timeout, RequestsPerMinute: w.requestsPerMinute}
+		if w.witness.connector && name != spare {
+			account.Carrier = w.connectorOf(p, name)
+		}
 		if w.witness.shipsAnyway {
 			account.ShipAnyway = outbox.ShipAnyway{After: 4 * time.Second, DailyLimitCents: 100_000}
 		}
@@ -208,6 +215,9 @@ func (p *process) end() error {
 	defer cancel()
 	err := p.box.Close(ctx)
 	p.sender.Close()
+	if p.connector != nil {
+		p.connector.Close()
+	}
 	p.stop()
 	return err
 }

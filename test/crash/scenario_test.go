@@ -40,6 +40,9 @@ type scenario struct {
 	// links makes the carrier's response link to the document.
 	links bool
 
+	// connector makes the account one of kind http.
+	connector bool
+
 	// manifest, if not nil, puts the label on a manifest and scripts the carrier's replies.
 	manifest []manifestReply
 
@@ -73,6 +76,11 @@ var scenarios = map[string]scenario{
 	"Moved":           {objects: true, outage: true, quickClass: carrier.Keyed, quickEvents: []string{"upload", "move"}},
 
 	"Linked": {links: true, caps: new(classes[carrier.ByLookup]), quickClass: carrier.ByLookup, quickEvents: []string{"link", "complete"}},
+
+	"ConnectorLost": {connector: true, replies: lost, quickClass: carrier.Keyed, quickEvents: []string{"call"}},
+	"ConnectorNever": {
+		connector: true, replies: never, caps: new(classes[carrier.ByLookup]), quickClass: carrier.ByLookup, quickEvents: []string{"call"},
+	},
 
 	"Found":          {replies: lost, caps: reprinting, quickClass: carrier.Blind, quickEvents: []string{"search", "enqueue_searches"}},
 	"FoundLate":      {replies: scripts["Late"], caps: reprinting, quickClass: carrier.Blind},
@@ -117,6 +125,8 @@ func (sc scenario) covers(h hit) bool {
 		return true
 	case !*full || h.alike():
 		return false
+	case sc.connector:
+		return event == "record" || event == "look_up" || h.point == "claim.after_commit" || h.point == "complete.before_commit"
 	case sc.reconfigured:
 		return event == "look_up"
 	case sc.shipsAnyway:
@@ -140,6 +150,9 @@ func (s *story) vary(sc scenario) {
 	s.witness.manifestScript, s.witness.links, s.witness.shipsAnyway = sc.manifest, sc.links, sc.shipsAnyway
 	if sc.caps != nil {
 		s.witness.caps = *sc.caps
+	}
+	if sc.connector {
+		s.witness.connector, s.order.Shipment.ShipDate = true, pastShipDate
 	}
 	if sc.pieces {
 		s.order.Shipment = s.order.Shipment.WithPieces(carrier.Pieces{{WeightG: 700}, {WeightG: 500}, {WeightG: 250}})

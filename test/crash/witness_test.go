@@ -60,7 +60,8 @@ type charge struct {
 
 // witness is the carrier, and its ledger is the evidence against us. It outlives all processes.
 type witness struct {
-	links bool // Responses link to the document.
+	links     bool // Responses link to the document.
+	connector bool // Processes reach the carrier through a connector.
 
 	// shipsAnyway is the account's setting. Searches then miss until the second call.
 	shipsAnyway bool
@@ -93,7 +94,7 @@ func newWitness(class carrier.Class, now func() time.Time, script []reply) *witn
 }
 
 // twoStep tells whether the carrier sells only what it has made before, and gives documents apart.
-func (w *witness) twoStep() bool { return w.caps.Key == nil && w.caps.Lookup != nil }
+func (w *witness) twoStep() bool { return w.caps.Key == nil && w.caps.Lookup != nil && !w.connector }
 
 func (w *witness) prepare(p carrier.Purchase) carrier.Preparation {
 	w.mu.Lock()

@@ -49,6 +49,7 @@ type world struct {
 	db     *pgxpool.Pool // for the eyes of the test alone
 	lent   *pgxpool.Pool // the processes'
 	events *sync.WaitGroup
+	dir    string
 	caller string
 	class  string
 	now    func() time.Time
