@@ -15,6 +15,14 @@ func (r *run) lightRelease() error {
 	return r.compareWithRelease("--light-release", r.settings.LightRelease, 1)
 }
 
+// blindRelease compares a healthy blind account with the previous release, at a steady 400 orders per second. That
+// needs about 400 calls in flight, which is far above the default doubt budget.
+func (r *run) blindRelease() error {
+	r.workload.account, r.workload.rate = blindAccount, 400
+	r.settings.Duration *= 3
+	return r.compareWithRelease("--against", r.settings.Against, .9)
+}
+
 // compareWithRelease alternates bursts of this build and of the programs in the folder that a flag names.
 func (r *run) compareWithRelease(flag, folder string, atLeast float64) error {
 	if folder == "" {

@@ -42,6 +42,7 @@ var parts = []part{
 	{"easypost/peak", (*run).peak, easypost, 7},
 	{"easypost/release", (*run).easypostRelease, easypost, 1},
 	{"light/release", (*run).lightRelease, light, 1},
+	{"blind", (*run).blindRelease, realistic, 1},
 	{"scaling", (*run).scaling, usps, 0},
 	{"history/archive", (*run).archive, usps, 5},
 	{"history/growth", (*run).history, usps, 1},

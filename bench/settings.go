@@ -22,7 +22,7 @@ type settings struct {
 	Held     int               `default:"100000" help:"Orders that part dispatch/held keeps on a paused account (default ${default})."`
 	Clients  int               `default:"256" help:"Clients of the loads in a closed loop (default ${default}): more than 512 may be refused where the machine is slow."`
 	Bin      string            `default:"bin" help:"Folder of the programs to measure (default ${default})."`
-	Against  string            `placeholder:"DIR" help:"The build to compare with, in part against."`
+	Against  string            `placeholder:"DIR" help:"The build to compare with, in the parts against and blind."`
 	Release  string            `placeholder:"DIR" help:"The programs of release e30978c4, for part easypost/release."`
 	Out      string            `default:"run/bench" help:"Folder for the results (default ${default})."`
 	Profile  bool              `help:"Profile the programs (NAME.pprof) and Postgres' statements (statements.txt) beside their logs, from the first order to the last label or download."`

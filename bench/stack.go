@@ -58,7 +58,7 @@ func (r *run) on(name string, postgres map[string]string, measure func(*stack) e
 
 // newStack starts a fresh Postgres with our tables, and a carrier.
 func (r *run) newStack(name string, postgres map[string]string) (_ *stack, err error) {
-	s := &stack{run: r, dir: filepath.Join(r.dir, name), books: ours}
+	s := &stack{run: r, dir: filepath.Join(r.dir, name), books: ours, rate: r.workload.rate}
 	defer func() {
 		if err != nil {
 			err = errors.Join(err, s.close())
@@ -122,9 +122,12 @@ func (s *stack) carriersFile() string { return filepath.Join(s.dir, "carriers.ya
 
 // writeCarriers configures the account for the programs that start from now on.
 func (s *stack) writeCarriers(account string) error {
+	if account != blindAccount {
+		account += ", lookup_lag: 1s, lookup_processing: 30s"
+	}
 	return os.WriteFile(s.carriersFile(), fmt.Appendf(nil, defaultShipFrom+`
 carriers:
-  - {name: sim, %s, base_url: %q, currency: USD, lookup_lag: 1s, lookup_processing: 30s}
+  - {name: sim, %s, base_url: %q, currency: USD}
 `, account, s.carrier.URL), 0o600)
 }
 

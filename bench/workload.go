@@ -21,11 +21,17 @@ type workload struct {
 	// service is what is ordered, if not the default.
 	service string
 
+	// rate is the initial value of [stack.rate].
+	rate float64
+
 	// announced is true if every label is announced by a webhook and downloaded by the caller.
 	announced bool
 }
 
-const simAccount = "kind: sim, class: keyed, account: SIM-1"
+const (
+	simAccount   = "kind: sim, class: keyed, account: SIM-1"
+	blindAccount = "kind: sim, class: blind, account: SIM-1"
+)
 
 var (
 	realistic = workload{size: 25_000, latency: 750 * time.Millisecond, spread: 500 * time.Millisecond, tls: true, account: simAccount}

@@ -36,7 +36,7 @@ test-postgres: $(PG_PREFIX)/bin/postgres ## Run test, test-crash and test-long o
 ##@ Measure (on an idle Linux machine)
 
 PEAK ?= 1m
-# ONLY=against compares with the previous release. The targets of easypost/release and light/release each refer to one release.
+# ONLY=against and ONLY=blind compare with the previous release. The targets of easypost/release and light/release each refer to one release.
 BENCH_RELEASES = --against=$(lastword $(RELEASE_TREES))/bin --release=$(CACHE)/release-e30978c4/bin --light-release=$(CACHE)/release-65a87fb/bin
 test-all: BENCHFLAGS = --short
 bench: build bin/bench seaweed $(RELEASE_TREES) ## Run the benchmarks (ONLY=latency, PEAK=1m, BENCHFLAGS=--help; --short in make test-all)

@@ -147,7 +147,11 @@ func (c *carrier) sell(ctx *fasthttp.RequestCtx) {
 		ctx.Error(`{"code":"invalid_request"}`, fasthttp.StatusBadRequest)
 		return
 	}
-	id := maphash.Bytes(c.seed, ctx.Request.Header.Peek("Idempotency-Key"))
+	key := ctx.Request.Header.Peek("Idempotency-Key")
+	id := maphash.Bytes(c.seed, key)
+	if len(key) == 0 {
+		id = maphash.Comparable(c.seed, ctx.ID()) // A blind account sends no key, so every request is a new sale.
+	}
 	defer c.journal.record(ctx, "", c.journal.sell(id))
 	ctx.SetStatusCode(fasthttp.StatusCreated)
 	fmt.Fprintf(ctx, `{"label_id":"lbl_%016x","tracking_no":"SIM%020[1]d","reference":%q,"service":%q,"weight_g":%d,`+
