@@ -17,9 +17,9 @@ import (
 
 	"waybill/carrier"
 	"waybill/outbox/internal/accept"
-	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/intent"
 	"waybill/outbox/internal/machine"
+	"waybill/outbox/internal/purchase"
 	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
 	"waybill/test/testdb"
@@ -900,8 +900,8 @@ func TestBuyerRefusesATimeoutThatDoesNotFitTheLease(t *testing.T) {
 func TestALabelAboveThePriceLimitIsNoFailureOfTheCarriers(t *testing.T) {
 	t.Parallel()
 	sold := &carrier.Label{ID: "L1"}
-	require.Equal(t, carrier.Rejected, dispatch.Health(carrier.Result{Outcome: carrier.Unknown, Code: carrier.CodeOverPrice, Label: sold}))
-	require.Equal(t, carrier.Unknown, dispatch.Health(carrier.Result{Outcome: carrier.Unknown, Code: machine.CodeUnusable, Label: sold}))
+	require.Equal(t, carrier.Rejected, purchase.Health(carrier.Result{Outcome: carrier.Unknown, Code: carrier.CodeOverPrice, Label: sold}))
+	require.Equal(t, carrier.Unknown, purchase.Health(carrier.Result{Outcome: carrier.Unknown, Code: machine.CodeUnusable, Label: sold}))
 }
 
 func TestACallUnderOtherOptionsNeedsReview(t *testing.T) {

@@ -129,6 +129,7 @@ func TestLostCommit(t *testing.T) {
 		t.Run("ClaimWithoutPatience/"+applied, func(t *testing.T) {
 			t.Parallel()
 			b, cut := setupCut(t, time.Nanosecond)
+			b.carrier.caps = keyed // A blind account would first commit a permit.
 			b.warm()
 			_, id := b.accepted()
 			cut.armed.Store(true)

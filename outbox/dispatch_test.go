@@ -327,7 +327,7 @@ func TestQuoteYieldsToWaitingOrders(t *testing.T) {
 
 func TestConcurrencyGrowsWithReadableResponses(t *testing.T) {
 	t.Parallel()
-	b := setup(t, blind)
+	b := setup(t, keyed)
 	calls := map[uuid.UUID]*purchase.Pass{}
 	for range policy.InitialWindow {
 		id, p := b.inFlight()
@@ -357,7 +357,7 @@ func TestConcurrencyThatIsStoredOverABreak(t *testing.T) {
 		want          int
 	}{
 		"Keyed":        {keyed, "", policy.InitialWindow + 18}, // 8% have faded in ten minutes.
-		"Blind":        {blind, "", policy.InitialWindow},
+		"Blind":        {blind, "", policy.DefaultDoubtBudget / 2},
 		"Reconfigured": {keyed, "another endpoint", policy.InitialWindow},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -12,6 +12,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/contract/connector"
+	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/dispatch/policy"
 )
 
@@ -25,10 +26,13 @@ type probed struct {
 
 func (c *probed) Rates(_ context.Context, s carrier.Shipment) ([]carrier.Rate, error) {
 	c.quoted = append(c.quoted, s)
-	return nil, c.err
+	if c.err != nil {
+		return nil, c.err
+	}
+	return []carrier.Rate{{Service: s.Service}}, nil
 }
 
-// exhaustDoubt puts orders in doubt until the account stops.
+// exhaustDoubt puts orders in doubt until the account stops, with the backoff of a long outage.
 func (b *testBundle) exhaustDoubt() {
 	b.t.Helper()
 	for range policy.DefaultDoubtBudget / 2 {
@@ -36,6 +40,7 @@ func (b *testBundle) exhaustDoubt() {
 		b.carrier.will(neverSold())
 		require.NoError(b.t, b.work(id))
 	}
+	b.exec(`UPDATE dispatch_accounts SET memory = memory || jsonb_build_object('down_at', now() - interval '1 hour')`)
 }
 
 func TestOverItsDoubtBudgetAnAccountGetsNoOrders(t *testing.T) {
@@ -53,14 +58,25 @@ func TestOverItsDoubtBudgetAnAccountGetsNoOrders(t *testing.T) {
 	require.Equal(t, "carrier_down", b.waiting(waiting).Reason)
 	require.Equal(t, calls, b.carrier.callCount())
 
+	health := func() policy.Health {
+		all, err := b.box.Accounts().List(t.Context())
+		require.NoError(t, err)
+		return all[0].Health
+	}
+	require.NoError(t, b.box.Accounts().Register(t.Context(), "sim", 0))
+	require.Equal(t, []any{policy.Down, "too many orders are in doubt"}, []any{health().State, health().Cause})
+	require.WithinDuration(t, time.Now().Add(4*time.Minute), health().NextTrial, time.Minute)
+
 	b.resume("sim")
+	require.Equal(t, policy.Recovering, health().State)
 	require.Equal(t, []uuid.UUID{waiting}, b.released())
 	require.NoError(t, b.work(waiting))
 	require.Equal(t, Purchased, b.intent(waiting).State)
+	require.Zero(t, health())
 	require.Equal(t, 1, b.count(`SELECT count(*) FROM audit_log WHERE subject = 'sim'`))
 }
 
-func TestAProbeComesBeforeTheTrial(t *testing.T) {
+func TestAProbeEndsTheBackoff(t *testing.T) {
 	t.Parallel()
 	b := setup(t, blind)
 	c := &probed{fakeCarrier: b.carrier, err: errors.New("503")}
@@ -69,7 +85,6 @@ func TestAProbeComesBeforeTheTrial(t *testing.T) {
 	packer := b.parked(func(s *Submission) { s.Priority = PriorityHigh })
 	bulk := b.parked()
 
-	b.age(bulk, time.Minute)
 	require.Empty(t, slices.Concat(b.released(), b.released()))
 	require.Len(t, c.quoted, 1)
 	require.Equal(t, submission().Shipment.ShipTo, c.quoted[0].ShipTo)
@@ -89,27 +104,25 @@ func TestAnOrdersLastCallIsNotSpentOnATrial(t *testing.T) {
 			b := setup(t, byLookup)
 			c := &probed{fakeCarrier: b.carrier}
 			b.use(map[string]Account{"sim": {Carrier: c, Timeout: time.Second}})
-			b.carrier.will(slices.Repeat([]reply{neverSold()}, policy.DownAfter)...)
+			b.carrier.will(slices.Repeat([]reply{neverSold()}, 3)...)
 			_, id := b.accepted()
 			for i := 0; i < 10 && b.carrier.callCount() < 2; i++ {
 				b.workOn(id, 1)
 			}
-			for range policy.DownAfter - 2 {
-				_, other := b.accepted()
-				require.Error(t, b.work(other))
-			}
+			_, other := b.accepted()
+			require.Error(t, b.work(other))
 			for i := 0; i < 10 && b.row(id).Jobs > 0; i++ {
 				b.workOn(id, 1)
 			}
 			require.Empty(t, slices.Concat(b.released(), b.released()))
-			require.Len(t, c.quoted, 1, "the probe has succeeded, but purchases may still fail")
+			require.NotEmpty(t, c.quoted, "the probe has succeeded, but purchases may still fail")
 			require.Equal(t, "carrier_down", b.waiting(id).Reason)
-			require.Equal(t, policy.DownAfter, b.carrier.callCount())
+			require.Equal(t, 3, b.carrier.callCount())
 
 			if otherOrderComes {
 				b.attempted()
 			} else {
-				b.exec(`UPDATE dispatch_accounts SET memory = memory || jsonb_build_object('last_purchase', now() - interval '31 minutes')`)
+				b.age(id, 3*time.Hour)
 			}
 			require.Equal(t, []uuid.UUID{id}, b.released())
 			require.NoError(t, b.work(id))
@@ -146,7 +159,6 @@ func TestAConnectorWithoutRatesIsProbedToo(t *testing.T) {
 	b.exhaustDoubt()
 	bulk := b.parked()
 
-	b.age(bulk, time.Minute)
 	require.Empty(t, slices.Concat(b.released(), b.released()))
 
 	c.err = nil
@@ -163,4 +175,37 @@ func TestSearchesThatDeliverUseNoDoubtBudget(t *testing.T) {
 		require.Equal(t, Purchased, b.step().State)
 		b.order, b.id = b.accepted()
 	}
+}
+
+func TestAReleasedOrderIsNotSentOnceItsAccountIsDown(t *testing.T) {
+	t.Parallel()
+	b := setup(t, keyed)
+	b.pause("sim")
+	id := b.parked()
+	b.resume("sim")
+	require.Equal(t, []uuid.UUID{id}, b.released())
+	for range policy.DownAfter {
+		_, other := b.accepted()
+		b.carrier.will(reply{answer: unknown})
+		requireRetry(t, b.work(other))
+	}
+	b.requireParks(id)
+}
+
+func TestABusyBlindAccountReplacesOnlyItsSales(t *testing.T) {
+	t.Parallel()
+	now := time.Now()
+	b := setup(t, blind, func(c *Config) { c.Now = func() time.Time { return now } })
+	b.warm()
+	uncounted := func() bool {
+		permit, err := b.box.dispatcher.Unmetered(t.Context(), dispatch.Account{Name: "sim"}, policy.Purchase)
+		require.NoError(t, err)
+		return permit != nil
+	}
+	require.False(t, uncounted())
+	b.attempted()
+	require.Equal(t, []bool{true, false}, []bool{uncounted(), uncounted()})
+	b.attempted()
+	now = now.Add(2 * time.Second)
+	require.False(t, uncounted())
 }

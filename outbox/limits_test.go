@@ -43,7 +43,11 @@ func TestChargeableCallsAreCapped(t *testing.T) {
 			_, id := b.accepted()
 			b.always(tt.answer)
 			b.workOn(id, 40)
-			require.Equal(t, SettledByPerson, b.row(id).SettledBy)
+			if tt.answer.Unreadable != nil {
+				require.Equal(t, SettledByPerson, b.row(id).SettledBy)
+			} else {
+				require.Equal(t, Failed, b.row(id).State, "lookups have proved that nothing was sold")
+			}
 			require.Equal(t, tt.calls, b.carrier.callCount())
 		})
 	}
@@ -101,10 +105,24 @@ func TestRepeatedRefusalEndsTheIntent(t *testing.T) {
 	b := setup(t, byLookup)
 	s, id := b.accepted()
 	b.carrier.will(reply{answer: carrier.Result{Outcome: carrier.NotBought, AboutOrder: true, Message: "Try later."}})
-	b.always(carrier.Result{Outcome: carrier.NotBought, AboutOrder: true, Message: "Invalid phone number."})
-	b.workOn(id, 10)
+	refuse := func(times int) {
+		unclear := carrier.Result{Outcome: carrier.NotBought, AboutOrder: true, Message: "Invalid phone number."}
+		b.carrier.will(slices.Repeat([]reply{{answer: unclear}}, times)...)
+		for range times {
+			b.exec(`UPDATE label_intents SET not_before = NULL`)
+			_ = b.work(id)
+		}
+	}
+	early, pass := b.inFlight()
+	requireRetry(t, b.work(id))
+	refuse(3)
+	require.NoError(t, b.finish(early, pass))
+	refuse(2)
+	require.Equal(t, Pending, b.row(id).State, "a sale that began before the refusal rules out no outage")
+
+	b.attempted()
+	refuse(2)
 	require.Contains(t, b.requireEnded(s, EndRefused), "Invalid phone number.")
-	require.Equal(t, 4, b.carrier.callCount())
 }
 
 func TestUnknownPriceAndTestModeAreShown(t *testing.T) {

@@ -241,13 +241,7 @@ func (b *testBundle) age(id uuid.UUID, by time.Duration) {
 		WHERE intent_id = $1`, id, by.String())
 	b.exec(`UPDATE carrier_accounts SET 
 		throttled_at = throttled_at - $1::interval, throttled_until = throttled_until - $1::interval, trial_at = trial_at - $1::interval`, by.String())
-	b.exec(`
-		UPDATE dispatch_accounts SET memory = jsonb_set(memory, '{trial_at}', to_jsonb((memory ->> 'trial_at')::timestamptz - $1::interval))
-		WHERE memory ->> 'trial_at' > '2'`, by.String())
-	b.exec(`
-		UPDATE dispatch_accounts SET memory = memory || jsonb_build_object(
-			'probe_at', (memory ->> 'probe_at')::timestamptz - $1::interval, 'stopped_at', (memory ->> 'stopped_at')::timestamptz - $1::interval)
-		WHERE memory ? 'probe_at'`, by.String())
+	b.exec(testdb.AgeBreakers, by)
 }
 
 // warm gives the account a lasting record of readable responses, so that its purchases need no permit.

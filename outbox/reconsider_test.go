@@ -74,11 +74,24 @@ func TestReviewEndsWhenTheOptionsAreRolledBack(t *testing.T) {
 	require.Equal(t, Purchased, b.intent(id).State)
 }
 
+func TestAnEarlierReleasesReviewOfAnUnsoldOrderEnds(t *testing.T) {
+	t.Parallel()
+	b := setup(t, byLookup, func(c *Config) { c.Policy.MaxChargeableCalls = 1 })
+	_, id := b.accepted()
+	b.carrier.will(reply{answer: unreadable()})
+	b.workOn(id, 10)
+	b.exec(`UPDATE label_intents SET unreadable = false`)
+	require.Equal(t, 1, b.reconsider())
+	b.workOn(id, 10)
+	require.Equal(t, Failed, b.intent(id).State)
+	require.Equal(t, 1, b.carrier.callCount())
+}
+
 func TestReviewEndsWhenALimitLifts(t *testing.T) {
 	t.Parallel()
 	b := setup(t, byLookup, func(c *Config) { c.Policy.MaxChargeableCalls = 1 })
 	_, id := b.accepted()
-	b.carrier.will(neverSold())
+	b.carrier.will(reply{answer: unreadable()})
 	b.workOn(id, 10)
 	require.Equal(t, "chargeable_calls_spent", b.intent(id).LastReason)
 	require.Zero(t, b.reconsider())

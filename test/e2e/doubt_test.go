@@ -122,9 +122,7 @@ func (s *stack) overAnHour(orders int, submit func(n int)) {
 	for n := range orders {
 		submit(n)
 		s.awaitCount(0, `SELECT count(*) FROM label_intents WHERE state = 'pending'`)
-		s.exec(`
-			UPDATE dispatch_accounts SET memory = memory || jsonb_build_object('probe_at', (memory ->> 'probe_at')::timestamptz - $1::interval)
-			WHERE memory ? 'probe_at'`, time.Hour/time.Duration(orders))
+		s.exec(testdb.AgeBreakers, time.Hour/time.Duration(orders))
 	}
 }
 

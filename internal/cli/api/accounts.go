@@ -89,8 +89,11 @@ func accountDetails(a outbox.AccountStatus) []string {
 	case a.CarrierCode != "":
 		parts = append(parts, a.CarrierCode)
 	}
-	if a.Down {
-		parts = append(parts, "carrier down")
+	if h := a.Health; h.State != "" {
+		parts = append(parts, strings.TrimSuffix("carrier "+string(h.State)+": "+h.Cause, ": "))
+	}
+	if next := a.Health.NextTrial; !next.IsZero() {
+		parts = append(parts, "next trial "+next.UTC().Format(time.RFC3339))
 	}
 	if a.ReservedCents > 0 {
 		parts = append(parts, fmt.Sprintf("%d cents reserved for open or unpriced purchases", a.ReservedCents))

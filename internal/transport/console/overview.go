@@ -32,17 +32,17 @@ type account struct {
 // riskPeriod is how far back the overview adds up what was risked.
 const riskPeriod = 90 * 24 * time.Hour
 
-// Condition is the account's state, or "carrier_down" if it is active but its purchases have stopped.
+// Condition is the account's state or, if that is active, the state of its circuit breaker unless that is healthy.
 func (a account) Condition() string {
-	if a.State == outbox.AccountActive && a.Down {
-		return "carrier_down"
+	if a.State == outbox.AccountActive && a.Health.State != "" {
+		return "carrier_" + string(a.Health.State)
 	}
 	return string(a.State)
 }
 
 // Actions lists what an operator can do. Resuming clears a pause, a fault or an outage, but not the spend limit.
 func (a account) Actions() (actions []string) {
-	if a.State != outbox.AccountActive && a.State != outbox.AccountSpendLimit || a.Down {
+	if a.State != outbox.AccountActive && a.State != outbox.AccountSpendLimit || a.Health.State != "" {
 		actions = append(actions, "resume")
 	}
 	if a.PausedBy == "" {

@@ -34,6 +34,7 @@ func (r Recorder) Record(
 		return true, r.recordFault(ctx, name, res)
 	case res.Outcome == carrier.Bought && troubled():
 		// A purchase that was already in flight when a fault or throttle began does not show that it has ended.
+		// Only workers of the previous release read recovered_at.
 		return r.Store.exec(ctx, `
 			UPDATE carrier_accounts
 			SET unreadable_run = 0, recovered_at = CASE WHEN fault IS NULL THEN recovered_at ELSE now() END,
@@ -65,11 +66,4 @@ func (r Recorder) recordFault(ctx context.Context, name string, res carrier.Resu
 		SET fault = $2, fault_code = $3, fault_at = coalesce(a.fault_at, now()), trial_at = coalesce(a.trial_at, excluded.trial_at)`,
 		name, string(res.AccountFault), carrier.Sanitise(res.Code), policy.TrialEvery.Seconds())
 	return err
-}
-
-// RecoveredSince reports whether a purchase has ended a fault of the account after the given time, by
-// the database's clock. It reports false if the database does not respond.
-func (r Recorder) RecoveredSince(ctx context.Context, name string, since time.Time) bool {
-	recovered, _ := r.Store.exec(ctx, `SELECT FROM carrier_accounts WHERE carrier = $1 AND recovered_at > $2`, name, since)
-	return recovered
 }

@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strconv"
 	"strings"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/operations/audit"
+	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/txn"
 )
 
@@ -53,6 +55,9 @@ type Status struct {
 
 	// Down is true while purchases are stopped because they keep failing, or the account is over its doubt budget.
 	Down bool
+
+	// Health is the state of the account's circuit breaker. It is zero while the account is healthy.
+	Health policy.Health
 
 	// CarrierCode is the carrier's error code for the current fault.
 	CarrierCode string
@@ -105,8 +110,10 @@ func (s Store) List(ctx context.Context) ([]Status, error) {
 			coalesce(a.paused_at, a.fault_at) AS since, CASE WHEN a.throttled_until > now() THEN a.throttled_until END AS throttled_until,
 			`+largestSpendSQL+` AS spent_today_cents, a.daily_limit_cents, a.limit_time_zone,
 			least(`+doubtSQL+` + `+InFlightSQL+`, a.daily_limit_cents) AS reserved_cents,
-			EXISTS (SELECT FROM dispatch_accounts AS d WHERE d.carrier = a.carrier AND d.down) AS down
+			coalesce(d.down, false) AS down,
+			coalesce(d.memory -> 'health', CASE WHEN d.down THEN '{"state": "down"}'::jsonb END, '{}') AS health
 		FROM carrier_accounts AS a
+		LEFT JOIN dispatch_accounts AS d ON d.carrier = a.carrier
 		ORDER BY a.carrier`)
 	all, err := pgx.CollectRows(rows, pgx.RowToStructByName[Status])
 	return all, txn.ReadError("list of accounts", err)
@@ -155,12 +162,14 @@ func (s Store) Pause(ctx context.Context, name, actor, reason string) error {
 		WHERE a.paused_by IS NULL`)
 }
 
-// Resume clears an account's pause, fault and throttling. If it is down, it also gets a new doubt budget and counts as
-// working again. Resume does not lift the daily spend limit.
+// Resume clears an account's pause, fault and throttling. Unless it is healthy, it also gets a new doubt budget and
+// sends a trial purchase at once. Resume does not lift the daily spend limit.
 func (s Store) Resume(ctx context.Context, name, actor, reason string) error {
 	return s.audited(ctx, audit.ResumeAccount, name, actor, reason, `
-		UPDATE dispatch_accounts SET down = false, memory = memory - '{failures,doubt,setbacks,probation,trial_next}'::text[]
-		WHERE carrier = $1 AND down`, `
+		UPDATE dispatch_accounts
+		SET down = false, memory = memory - '{doubt,probation,unclear,trial_at,probe_at}'::text[] || jsonb_build_object(
+			'failures', `+strconv.Itoa(policy.DownAfter)+`, 'trial_next', true, 'health', '{"state": "recovering"}'::jsonb)
+		WHERE carrier = $1 AND (down OR memory ? 'health')`, `
 		UPDATE carrier_accounts
 		SET paused_by = NULL, paused_at = NULL, pause_reason = '', unreadable_run = 0, throttled_until = NULL, throttled_at = NULL,
 			`+clearFault+`

@@ -50,8 +50,9 @@ type Account struct {
 	// Probe is nil unless this process serves the account.
 	Probe Probe
 
-	// Resolves is [policy.Account.Resolves], and Configuration is [policy.Account.Configuration].
+	// These are copied to [policy.Account].
 	Resolves      bool
+	QuietPeriod   time.Duration
 	Configuration string
 
 	// Lease is how long a permit counts if its worker dies.
@@ -162,14 +163,17 @@ func (d *Dispatcher) Unmetered(ctx context.Context, a Account, need policy.Need)
 		return nil, nil
 	}
 	// A state that is a little old may still say no, because the Session reads the account anyway.
-	if s := d.view(a.Name).latest.Load(); s != nil && d.cfg.Now().Sub(s.readAt) < staleRefusal*d.cfg.Refresh && !s.Unmetered(need, s.clock(d.cfg.Now())) {
+	if s := d.view(a.Name).latest.Load(); s != nil && d.cfg.Now().Sub(s.readAt) < staleRefusal*d.cfg.Refresh && !s.Unlimited(need, s.clock(d.cfg.Now())) {
 		return nil, nil
 	}
 	s, err := d.cached(ctx, a)
-	if err != nil || !s.Unmetered(need, s.clock(d.cfg.Now())) {
+	if err != nil || !s.Unlimited(need, s.clock(d.cfg.Now())) {
 		return nil, err
 	}
-	return &Permit{d: d, account: a, Purchase: need.Buys()}, nil
+	if need.Buys() && !a.Resolves && !d.view(a.Name).credits.take(d.cfg.Now()) {
+		return nil, nil
+	}
+	return &Permit{d: d, account: a, granted: d.cfg.Now(), Purchase: need.Buys()}, nil
 }
 
 // Permit returns a permit for a job that needs one account, or nil. A job that must wait is parked for up

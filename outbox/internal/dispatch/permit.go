@@ -23,7 +23,11 @@ type Permit struct {
 	// account has a spend limit and no estimate of the price.
 	Purchase, Unpriced bool
 
+	// InOutage is true if the purchase is a trial at an account that fails for other orders.
+	InOutage bool
+
 	d          *Dispatcher
+	granted    time.Time
 	account    Account
 	key        Key
 	holder     uuid.UUID

@@ -4,10 +4,7 @@ import (
 	"context"
 
 	"github.com/google/uuid"
-	"github.com/jackc/pgx/v5"
 	"go.uber.org/zap"
-
-	"waybill/outbox/internal/dispatch/policy"
 )
 
 // Probe sends a request that buys nothing, about the order of an intent, and reports whether the carrier responded
@@ -38,23 +35,14 @@ func (d *Dispatcher) probe(ctx context.Context, account Account) error {
 	var sample uuid.UUID
 	err := d.apply(ctx, change{account: account, apply: func(s *Session) {
 		a := s.accounts[account.Name]
-		if due, sample = a.ProbeDue(a.now), a.LastUnknown; due {
-			s.modify(account.Name).BeginProbe(account.Lease, a.now)
+		if due, sample = a.ProbeDue(a.now), a.Sample; due {
+			s.modify(account.Name).ProbeAt = a.now.Add(account.Lease) // No other worker probes meanwhile.
 		}
 	}})
 	if err != nil || !due {
 		return err
 	}
 	responded := account.Probe(ctx, &Permit{d: d, account: account}, sample)
-	var bulkWaiting bool
-	err = d.read(ctx, func(batch *pgx.Batch) {
-		batch.Queue(`SELECT EXISTS (SELECT FROM dispatch_tickets WHERE carrier = $1 AND need IN ($2, $3, $4) AND class <> $5)`,
-			account.Name, int16(policy.Purchase), int16(policy.Retry), int16(policy.LastCall), int16(policy.High),
-		).QueryRow(func(row pgx.Row) error { return row.Scan(&bulkWaiting) })
-	})
-	if err != nil {
-		return err
-	}
 	d.cfg.Logger.Info("probed an account that is down", zap.String("carrier", account.Name), zap.Bool("responded", responded))
-	return d.observe(ctx, account, func(_ *Session, a *state) { a.EndProbe(responded, bulkWaiting, a.now) })
+	return d.observe(ctx, account, func(_ *Session, a *state) { a.EndProbe(responded, a.now) })
 }

@@ -21,61 +21,43 @@ type Report struct {
 	Result carrier.Result
 	SentAt time.Time
 
-	// MayNeedReview is true if the call has left its order in a doubt that no lookup or repeat will resolve.
-	MayNeedReview bool
+	// Verdict is what the result says about the carrier.
+	Verdict policy.Verdict
+
+	// Unclear is true if either the order or an outage may have caused a refusal. WorksForOthers is true once an
+	// outage has been ruled out.
+	Unclear, WorksForOthers bool
 
 	// Quote is the order's price if the attempt asked for one.
 	Quote int64
-}
-
-// Health is what a result says about the carrier. Problems with one order count as refusals, so that
-// they do not hold all others.
-func Health(res carrier.Result) carrier.Outcome {
-	if res.AboutOrder || res.Code == carrier.CodeOverPrice || res.Code == carrier.CodePaidButFailed {
-		return carrier.Rejected
-	}
-	return res.Outcome
-}
-
-func verdict(res carrier.Result) policy.Verdict {
-	switch outcome := Health(res); {
-	case outcome == "", res.AccountFault != "", outcome == carrier.NotBought && res.RetryAfter > 0:
-		return policy.NoVerdict
-	case res.Unreadable != nil && res.Unreadable.Status/100 == 2:
-		return policy.Unreadable
-	case outcome == carrier.Bought, outcome == carrier.Rejected:
-		return policy.Readable
-	case outcome == carrier.Unknown:
-		return policy.Lost
-	default:
-		return policy.Failed
-	}
 }
 
 // Done ends the permit after the attempt's result has been stored. A fault or a pause takes effect
 // before the next purchase can take the permit's place. A failure is only logged: the permit then expires.
 func (p *Permit) Done(ctx context.Context, r Report) {
 	ctx = context.WithoutCancel(ctx)
-	d, v := p.d, verdict(r.Result)
-	d.record(ctx, p.account, r)
+	d, v := p.d, r.Verdict
+	d.recordFaults(ctx, p.account, r)
 	if !r.SentAt.IsZero() {
 		d.finishPurchase(d.cfg.Now().Sub(r.SentAt))
 	}
 	if p.refused.Load() && r.Result.Outcome == carrier.NotBought {
 		v = policy.NoVerdict
 	}
-	if !p.stored && v == policy.Readable {
-		d.view(p.account.Name).readable.Add(1) // The next round stores it.
+	if v == policy.Sold {
+		p.noteSale(r.IntentID)
 	}
-	if !p.stored && (v == policy.Readable || v == policy.NoVerdict) {
+	if !p.stored && !r.Unclear && (v == policy.Sold || v == policy.Refused || v == policy.NoVerdict) {
 		return
 	}
 	err := d.observe(ctx, p.account, func(s *Session, a *state) {
-		if v == policy.Lost || v == policy.Unreadable {
-			a.LastUnknown = r.IntentID
-		}
-		if v == policy.Lost && r.MayNeedReview { // Unreadable responses pause the account instead.
-			a.AddDoubt(a.now)
+		switch {
+		case r.Result.Outcome == carrier.Unknown:
+			a.Sample = r.IntentID
+		case r.WorksForOthers:
+			a.Unclear = 0
+		case r.Unclear && a.LastUnclear != r.IntentID:
+			a.Unclear, a.LastUnclear = a.Unclear+1, r.IntentID
 		}
 		a.Observe(v, 1, a.now)
 		if label := r.Result.Label; label != nil {
@@ -84,7 +66,7 @@ func (p *Permit) Done(ctx context.Context, r Report) {
 			a.LearnPrice(p.priceClass, r.Quote, a.now)
 		}
 		if p.stored {
-			a.InFlight--
+			a.Finish(v, a.now)
 			s.writes.ended = append(s.writes.ended, endedPermit{p.key, p.holder, r.Quote})
 		}
 	})
@@ -93,17 +75,30 @@ func (p *Permit) Done(ctx context.Context, r Report) {
 	}
 }
 
-// observe changes an account after storing the readable responses that came before.
+// noteSale keeps a sale in the process until the account is next stored, in the next round at the latest.
+func (p *Permit) noteSale(intentID uuid.UUID) {
+	v := p.d.view(p.account.Name)
+	v.latestSale.Store(&sale{intentID, p.granted})
+	if !p.stored {
+		v.sales.Add(1)
+	}
+	if s := v.latest.Load(); !p.account.Resolves && s != nil && s.Unlimited(policy.Purchase, s.now) {
+		v.credits.add(p.d.cfg.Now())
+	}
+}
+
+// observe changes an account after storing the sales that came before.
 func (d *Dispatcher) observe(ctx context.Context, account Account, apply func(*Session, *state)) error {
 	v := d.view(account.Name)
-	readable := int(v.readable.Swap(0))
+	sales, latest := int(v.sales.Swap(0)), v.latestSale.Swap(nil)
 	var waiting, changed bool
 	err := d.apply(ctx, change{account: account, apply: func(s *Session) {
 		a := s.modify(account.Name)
-		wasDown, hadDoubt := a.Down(), a.Doubt > 0
-		a.Observe(policy.Readable, readable, a.now)
+		before, hadDoubt := a.Health(a.now), a.Doubt > 0
+		a.Observe(policy.Sold, sales, a.now)
+		a.recordSale(latest)
 		apply(s, a)
-		waiting, changed = len(a.Waiting) > 0, a.Down() != wasDown || a.Doubt > 0 != hadDoubt
+		waiting, changed = len(a.Waiting) > 0, a.Health(a.now) != before || a.Doubt > 0 != hadDoubt
 	}})
 	if changed {
 		v.invalidate()
@@ -114,7 +109,7 @@ func (d *Dispatcher) observe(ctx context.Context, account Account, apply func(*S
 	return err
 }
 
-// DoubtResolved gives an order back to the account's doubt budget, because a search has resolved it without a person.
+// DoubtResolved takes an unknown outcome off the account's record, because a lookup or a search has found its label.
 func (d *Dispatcher) DoubtResolved(ctx context.Context, name string) error {
 	d.mu.Lock()
 	account, served := d.served[name]
@@ -127,21 +122,21 @@ func (d *Dispatcher) DoubtResolved(ctx context.Context, name string) error {
 
 // QuoteFailed reports that the carrier failed to quote. If it is down, that counts as its trial.
 func (p *Permit) QuoteFailed(ctx context.Context) {
-	if s, err := p.d.cached(ctx, p.account); err == nil && s.Down() {
-		_ = p.d.observe(ctx, p.account, func(_ *Session, a *state) { a.PostponeTrial(a.now) }) // After an error, the trial stays due.
+	if s, err := p.d.cached(ctx, p.account); err == nil && s.Tripped(s.now) {
+		_ = p.d.observe(ctx, p.account, func(_ *Session, a *state) { a.TrialAt = a.now.Add(policy.TrialEvery) }) // After an error, the trial stays due.
 	}
 }
 
 // ObserveError updates the account if the error of a request that buys nothing is an account fault.
 func (p *Permit) ObserveError(ctx context.Context, err error) {
 	if e, ok := errors.AsType[*carrier.AccountError](err); ok {
-		p.d.record(ctx, p.account, Report{Result: carrier.Result{AccountFault: e.Fault, Code: e.Code, RetryAfter: e.RetryAfter}})
+		p.d.recordFaults(ctx, p.account, Report{Result: carrier.Result{AccountFault: e.Fault, Code: e.Code, RetryAfter: e.RetryAfter}})
 	}
 }
 
-// record stores what a result says about the account's faults. A failure is only logged, because the
+// recordFaults stores what a result says about the account's faults. A failure is only logged, because the
 // carrier's next response carries the same information.
-func (d *Dispatcher) record(ctx context.Context, a Account, r Report) {
+func (d *Dispatcher) recordFaults(ctx context.Context, a Account, r Report) {
 	troubled := func() bool {
 		s, err := d.cached(ctx, a)
 		return err == nil && s.troubled

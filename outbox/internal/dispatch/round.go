@@ -73,7 +73,7 @@ func (d *Dispatcher) Round(ctx context.Context) (time.Duration, error) {
 	}
 	for _, a := range accounts {
 		d.view(a.Name).latest.Store(sv.accounts[a.Name])
-		if d.view(a.Name).readable.Load() > 0 {
+		if s := sv.accounts[a.Name]; d.view(a.Name).sales.Load() > 0 || s.Described != s.describe() {
 			err = errors.Join(err, d.observe(ctx, a, func(*Session, *state) {}))
 		}
 	}
@@ -93,9 +93,7 @@ func (d *Dispatcher) Round(ctx context.Context) (time.Duration, error) {
 		}
 	}
 	for _, s := range sv.accounts {
-		if next, ok := s.NextChange(s.now); ok {
-			wait = min(wait, next-d.cfg.Now().Sub(s.readAt))
-		}
+		wait = min(wait, s.NextChange(time.Hour, s.now)-d.cfg.Now().Sub(s.readAt))
 	}
 	return max(0, wait), nil
 }

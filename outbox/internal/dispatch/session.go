@@ -109,12 +109,15 @@ func (s *Session) Reserved(account string, intentID uuid.UUID) bool {
 }
 
 // released returns the permit with which a round has released the work, unless the account has since
-// been paused or throttled. A transaction that runs again finds its own permit here too.
+// been paused, throttled or restricted by a failure. A transaction that runs again finds its own permit here too.
 func (s *Session) released(account string, t Ticket) (permitRow, bool) {
 	p, ok := s.permits[t.Key]
 	a := s.accounts[account]
-	return p, ok && a != nil && p.carrier == account && (p.holder == uuid.Nil || p.holder == t.Holder) &&
-		(!p.purchase || !a.Paused) && !a.now.Before(a.ThrottledUntil)
+	if !ok || a == nil || p.carrier != account || p.holder != uuid.Nil && p.holder != t.Holder {
+		return p, false
+	}
+	restricted := a.Paused || p.slot.Before(a.LastFailure) && !a.LastFailure.After(a.now) && (a.Tripped(a.now) || a.Doubt > 0)
+	return p, (!p.purchase || !restricted) && !a.now.Before(a.ThrottledUntil)
 }
 
 // Released reports whether a round has released the work for the account.
@@ -142,6 +145,7 @@ func (s *Session) Ask(account string, t Ticket) *Permit {
 func (s *Session) Take(account string, t Ticket) *Permit {
 	a := s.accounts[account]
 	permit := &Permit{d: s.d, account: a.config, Purchase: t.Need.Buys(), key: t.Key, holder: t.Holder, priceClass: t.PriceClass}
+	permit.granted, permit.InOutage = s.d.cfg.Now(), a.TrialsOnly(t.Need, a.now) == policy.CarrierDown
 	p, ok := s.released(account, t)
 	grant := policy.Grant{Slot: p.slot}
 	s.Dismiss(t)

@@ -17,6 +17,7 @@ import (
 // state is an account as it was read from the database.
 type state struct {
 	policy.Account
+	record
 
 	config Account
 
@@ -35,6 +36,7 @@ func (s *state) local(t time.Time) time.Time { return s.readAt.Add(t.Sub(s.now))
 
 // queueLoad reads the accounts into states.
 func (d *Dispatcher) queueLoad(batch *pgx.Batch, accounts []Account, states map[string]*state) {
+	const memorySQL = "coalesce((SELECT memory FROM dispatch_accounts WHERE carrier = c.name), '{}')"
 	var n int
 	var s state
 	selected := columns.List{
@@ -57,7 +59,8 @@ func (d *Dispatcher) queueLoad(batch *pgx.Batch, accounts []Account, states map[
 					ORDER BY t.class, t.caller_id, t.since LIMIT 1
 				)
 			)`, &s.Waiting),
-		columns.Read("coalesce((SELECT memory FROM dispatch_accounts WHERE carrier = c.name), '{}')", &s.Memory),
+		columns.Read(memorySQL, &s.Memory),
+		columns.Read(memorySQL, &s.record),
 		columns.Read("clock_timestamp()", &s.now),
 	}
 	batch.Queue(`
@@ -71,6 +74,7 @@ func (d *Dispatcher) queueLoad(batch *pgx.Batch, accounts []Account, states map[
 			s.readAt = d.cfg.Now()
 			s.config = accounts[n-1]
 			s.DoubtBudget, s.Resolves, s.Configuration = s.config.DoubtBudget, s.config.Resolves, s.config.Configuration
+			s.QuietPeriod = s.config.QuietPeriod
 			s.Limits = policy.Limits{
 				RequestsPerMinute: s.config.RequestsPerMinute, PurchasesPerSecond: s.config.RatePerSecond * float64(d.workers.Load()),
 			}
@@ -82,20 +86,24 @@ func (d *Dispatcher) queueLoad(batch *pgx.Batch, accounts []Account, states map[
 }
 
 // queueSave stores what the policy has changed. Only a worker knows all of an account's limits, so only
-// a worker describes its queue.
+// a worker describes its queue and its health.
 func (s *state) queueSave(batch *pgx.Batch, describe bool) {
+	if describe {
+		s.Described = s.describe()
+		s.PreviousProbeAt = s.Described.NextTrial
+	}
 	var bottleneck *policy.Reason
 	if obstacle := s.Obstacle(policy.Purchase, s.now); obstacle != "" && s.Hold(policy.Purchase, s.now) == "" {
 		bottleneck = &obstacle
-	} else if s.Unmetered(policy.Purchase, s.now) {
+	} else if s.Unlimited(policy.Purchase, s.now) {
 		bottleneck = new(policy.Concurrency) // All that is left is the workers' own limit.
 	}
 	batch.Queue(`
 		UPDATE dispatch_accounts
-		SET memory = $2, down = CASE WHEN $4 THEN $3 ELSE down END,
+		SET memory = $2::jsonb || $7::jsonb, down = CASE WHEN $4 THEN $3 ELSE down END,
 			bottleneck = CASE WHEN $4 THEN coalesce($5, bottleneck) ELSE bottleneck END,
 			pace_seconds = CASE WHEN $4 THEN $6 ELSE pace_seconds END
-		WHERE carrier = $1`, s.config.Name, s.Memory, s.Down(), describe, bottleneck, s.Interval().Seconds())
+		WHERE carrier = $1`, s.config.Name, s.Memory, s.Described.InOutage, describe, bottleneck, s.Interval().Seconds(), s.record)
 	if s.RequestsPerMinute > 0 && !s.LastRequest.IsZero() {
 		batch.Queue(`
 			INSERT INTO carrier_request_slots AS s (carrier, last_at) VALUES ($1, $2)
@@ -115,8 +123,11 @@ func (d *Dispatcher) read(ctx context.Context, queue func(*pgx.Batch)) error {
 
 // view is what a process keeps of one account between sessions.
 type view struct {
-	// readable counts the readable responses to unmetered purchases that have not been stored yet.
-	readable atomic.Int64
+	// sales counts the unmetered sales that have not been stored yet, and latestSale is nil once it has been.
+	sales      atomic.Int64
+	latestSale atomic.Pointer[sale]
+
+	credits credits
 
 	// latest is the most recent state. It must not be modified.
 	latest atomic.Pointer[state]
@@ -165,7 +176,7 @@ func (v *view) invalidate() {
 // purchase is due.
 func (d *Dispatcher) Down(name string) (down, trial bool) {
 	s := d.view(name).latest.Load()
-	if s == nil || !s.Down() {
+	if s == nil || !s.InOutage(s.now) {
 		return false, false
 	}
 	return true, s.Standing(s.clock(d.cfg.Now())).Trial

@@ -102,6 +102,7 @@ func queueReadRows(batch *pgx.Batch, ids ...uuid.UUID) map[uuid.UUID]*Row {
 			row.Progress.Superseded, row.Progress.Undecided = row.Recovery.Superseded, row.Recovery.Undecided
 			if choices := row.Order.Choices; choices != nil {
 				row.Progress.HasChoices, row.Progress.HasFallback, row.Progress.Unranked = true, choices.HasFallback(), choices.Unranked
+				row.Progress.Struck = choices.List[choices.Current].Strikes > 0
 			}
 			rows[row.id] = &row
 			return nil

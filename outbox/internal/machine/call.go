@@ -16,14 +16,15 @@ func ConcludeCall(before Progress, res carrier.Result, caps carrier.Capabilities
 		res = carrier.Result{Outcome: carrier.Unknown, Code: CodeUnusable, Label: res.Label}
 	}
 	unreadable := res.Unreadable != nil || res.Code == CodeUnusable || res.Code == carrier.CodeMissingPieces
+	excused := before.excuses(res)
 	var streak Streak
-	switch response := res.Code + " " + res.Message; {
-	case res.FaultMayBeOrder && !before.OthersSold && before.Streak.Response == response:
-		streak = before.Streak // The repeat says nothing about the order, because no other order has succeeded either.
-	case unreadable, res.FaultMayBeOrder, res.AboutOrder && !res.Renew:
-		streak = before.Streak.add(response)
+	switch {
+	case excused && before.AwaitsBlame(res):
+		streak = before.Streak
+	case unreadable, Unclear(res):
+		streak = before.Streak.add(responseOf(res))
 	}
-	before.Streak = streak
+	before.Streak, before.waits = streak, excused && policy.waitsOutOutages
 
 	var c Conclusion
 	switch res.Outcome {
@@ -41,7 +42,7 @@ func ConcludeCall(before Progress, res carrier.Result, caps carrier.Capabilities
 		c = concludeUnknown(before, res, caps, policy)
 	}
 	c.Renew = res.Renew && res.Outcome == carrier.NotBought
-	c.Streak, c.Unreadable = streak, unreadable
+	c.Streak, c.Unreadable = streak, unreadable || res.Label != nil && caps.Lookup != nil
 	c.Evidence = []Evidence{{
 		Kind: "buy", Outcome: string(res.Outcome), Reason: c.Reason,
 		Code: res.Code, Message: res.Message, Label: res.Label,
@@ -81,22 +82,21 @@ func concludeRejected(before Progress, res carrier.Result, caps carrier.Capabili
 }
 
 func concludeNotBought(before Progress, res carrier.Result, caps carrier.Capabilities, policy Policy) Conclusion {
-	deferral := func(reason Reason, delay time.Duration) Conclusion {
-		return Conclusion{State: Pending, Reason: reason, Deferred: true, Follow: Later, Delay: before.untilDeadline(delay)}
-	}
 	var c Conclusion
 	switch {
 	case ReplaysFailures(caps) && before.OpenCalls > 0:
 		// This may be the replayed response to the open call, and the key will never return another.
 		c = doubt(caps, FailureReplayed)
 	case res.AccountFault == carrier.Throttled:
-		c = deferral(AskedToWait, cmp.Or(res.RetryAfter, time.Second))
+		c = before.deferral(AskedToWait, cmp.Or(res.RetryAfter, time.Second))
 	case res.AccountFault != "" && (!res.FaultMayBeOrder || before.Streak.Count < maxRepeats):
-		c = deferral(AccountHeld, max(res.RetryAfter, heldDelay))
+		c = before.deferral(AccountHeld, max(res.RetryAfter, heldDelay))
 	case res.AccountFault == "" && res.RetryAfter > 0 && before.Deferrals < policy.MaxDeferrals:
-		c = deferral(AskedToWait, res.RetryAfter)
+		c = before.deferral(AskedToWait, res.RetryAfter)
 	case before.Streak.Count >= maxRepeats:
 		c = concludeRejected(before, res, caps, RefusedRepeatedly)
+	case before.waits:
+		c = before.waitOut(ProvedNotBought)
 	case before.Spent()+1 < policy.MaxCalls:
 		c = Conclusion{State: Pending, Reason: ProvedNotBought, Follow: Retry}
 	case before.OpenCalls == 0:
@@ -110,21 +110,19 @@ func concludeNotBought(before Progress, res carrier.Result, caps carrier.Capabil
 
 // concludeUnknown leaves the call open, because the carrier may have sold the label.
 func concludeUnknown(before Progress, res carrier.Result, caps carrier.Capabilities, policy Policy) Conclusion {
-	keyAge := time.Duration(0)
-	if !before.FirstCalledAt.IsZero() {
-		keyAge = before.Now.Sub(before.FirstCalledAt)
-	}
 	switch {
 	case res.Label != nil && (res.Code == carrier.CodeOverPrice || res.Label.Failure != "" || before.IsDismissed(*res.Label)):
 		// The label is known. A repeat or a lookup would only find it again.
 		return discard(before, res.Label, BoughtOtherwise, LearnedByCall)
 	case res.Code == carrier.CodeKeyMismatch:
 		return doubt(caps, KeyMismatch)
-	case caps.Class(keyAge) != carrier.Keyed, before.OpenCalls > 0 && !before.WithKey:
+	case caps.Class(before.sinceFirstCall()) != carrier.Keyed, before.OpenCalls > 0 && !before.WithKey:
 		return doubt(caps, OutcomeUnknown)
 	case ReplaysFailures(caps) && res.Answered, before.Streak.Count >= maxRepeats:
 		// The same key would return the same response.
 		return doubt(caps, FailureReplayed)
+	case before.waits:
+		return before.waitOut(OutcomeUnknown)
 	case before.Spent()+1 >= policy.MaxCalls:
 		return doubt(caps, AttemptsSpent)
 	default:
@@ -149,6 +147,7 @@ func ConcludeNotBegun() Conclusion {
 // open call with an unknown outcome.
 func ConcludeSoldBefore(caps carrier.Capabilities) Conclusion {
 	c := doubt(caps, SoldBefore)
+	c.Unreadable = true
 	c.Evidence = []Evidence{{
 		Kind: "buy", Outcome: string(carrier.Unknown), Reason: SoldBefore,
 		Message: "not sent: the carrier shows what the reference names as sold",

@@ -53,15 +53,17 @@ func lookAgain(reason Reason, delay time.Duration) Conclusion {
 // ConcludeLookupPostponed ends an attempt whose lookup could not be sent.
 func ConcludeLookupPostponed() Conclusion { return lookAgain(LookUpLater, 0) }
 
-// NextCallIsLast reports whether the intent would need manual review after one more call with an unknown outcome,
-// and has no other choice to go to. It counts an open call as written off.
+// NextCallIsLast reports whether the intent would have no chargeable call left after one more unknown outcome.
+// It counts an open call as written off.
 func (p Progress) NextCallIsLast(policy Policy) bool {
 	spent := p.WrittenOff + min(p.OpenCalls, 1)
-	return spent > 0 && spent+1 >= policy.chargeableCalls(p.Unreadable) && !p.HasFallback
+	return spent > 0 && spent+1 >= policy.chargeableCalls(p.Unreadable)
 }
 
 func concludeFailedLookup(before Progress, err error, lookup carrier.Lookup, policy Policy) Conclusion {
-	c := lookAgain(LookupFailed, policy.spacing(lookup))
+	// The delay grows, so that the failed lookups last for hours even if the quiet period is short.
+	spacing := policy.spacing(lookup)
+	c := lookAgain(LookupFailed, max(spacing, min(spacing*time.Duration(before.FailedLookups/4), 20*time.Second)))
 	if _, held := errors.AsType[*carrier.AccountError](err); held {
 		c.Reason = AccountHeld
 	} else if errors.Is(err, carrier.ErrInconclusive) {
@@ -82,12 +84,12 @@ func concludeEmptyLookup(before Progress, lookup carrier.Lookup, policy Policy) 
 	case before.Elsewhere:
 		c.Reason = LookElsewhere
 	case before.WrittenOff+1 >= policy.chargeableCalls(before.Unreadable):
-		c = review(ChargeableCallsSpent)
+		c = before.giveUp(ChargeableCallsSpent)
 	case before.Spent() >= policy.MaxCalls && !before.HasFallback:
-		c = review(AttemptsSpent)
+		c = before.giveUp(AttemptsSpent)
 	}
 	c.LookedUp = true
-	c.Evidence = []Evidence{{Kind: "find", Outcome: "none", Reason: c.Reason}}
+	c.Evidence = append([]Evidence{{Kind: "find", Outcome: "none", Reason: c.Reason}}, c.Evidence...)
 	if c.Reason != QuietPeriodOver {
 		return c
 	}
@@ -104,6 +106,19 @@ func concludeEmptyLookup(before Progress, lookup carrier.Lookup, policy Policy) 
 		return closed
 	default:
 		return c
+	}
+}
+
+// giveUp ends an order that has no call left, after lookups have found nothing. Only a response that contradicts the
+// lookups leaves something for a person to decide.
+func (p Progress) giveUp(reason Reason) Conclusion {
+	switch {
+	case p.Unreadable || p.Sold:
+		return review(reason)
+	case p.withdrawal() != "":
+		return Conclusion{WritesOff: true}.withdraw(p.withdrawal())
+	default:
+		return Conclusion{State: Failed, Reason: reason, End: EndUnavailable, Closes: AllCalls, WritesOff: true, Follow: Stop}
 	}
 }
 

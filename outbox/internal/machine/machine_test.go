@@ -294,18 +294,25 @@ func TestConcludeEmptyLookup(t *testing.T) {
 	}
 	spent := before(9, time.Hour)
 	spent.Calls = 5
+	last := before(9, time.Hour)
+	last.WrittenOff = 2
+	cancelled, claimed := last, last
+	cancelled.Cancelled, claimed.Unreadable = true, true
 	putOff := spent
 	putOff.Calls, putOff.Deferrals = 7, 3
 	tests := map[string]struct {
 		before Progress
 		want   end
 	}{
-		"first look":                       {before(0, 0), end{InDoubt, SettledByLookup, LookupFoundNone, 0, Later}},
-		"enough looks, not enough time":    {before(9, 2999*time.Millisecond), end{InDoubt, SettledByLookup, LookupFoundNone, 0, Later}},
-		"enough time, not enough looks":    {before(1, time.Hour), end{InDoubt, SettledByLookup, LookupFoundNone, 0, Later}},
-		"the look that sees the end":       {before(2, 3*time.Second), end{InDoubt, SettledByLookup, QuietPeriodOver, 0, Later}},
-		"the end, but the calls are spent": {spent, end{InDoubt, SettledByPerson, AttemptsSpent, 0, Stop}},
-		"calls put off are not spent":      {putOff, end{InDoubt, SettledByLookup, QuietPeriodOver, 0, Later}},
+		"first look":                         {before(0, 0), end{InDoubt, SettledByLookup, LookupFoundNone, 0, Later}},
+		"enough looks, not enough time":      {before(9, 2999*time.Millisecond), end{InDoubt, SettledByLookup, LookupFoundNone, 0, Later}},
+		"enough time, not enough looks":      {before(1, time.Hour), end{InDoubt, SettledByLookup, LookupFoundNone, 0, Later}},
+		"the look that sees the end":         {before(2, 3*time.Second), end{InDoubt, SettledByLookup, QuietPeriodOver, 0, Later}},
+		"the end, but the calls are spent":   {spent, end{Failed, "", AttemptsSpent, AllCalls, Stop}},
+		"the last chargeable call":           {last, end{Failed, "", ChargeableCallsSpent, AllCalls, Stop}},
+		"the last call of a cancelled order": {cancelled, end{Rejected, "", Withdrawn, AllCalls, Stop}},
+		"a response has claimed a sale":      {claimed, end{InDoubt, SettledByPerson, ChargeableCallsSpent, 0, Stop}},
+		"calls put off are not spent":        {putOff, end{InDoubt, SettledByLookup, QuietPeriodOver, 0, Later}},
 	}
 	for name, tt := range tests {
 		t.Run(name, func(t *testing.T) {

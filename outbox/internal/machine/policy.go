@@ -10,11 +10,12 @@ import (
 // Policy bounds how often an intent is tried. Zero values take the defaults.
 type Policy struct {
 	// MaxCalls is the number of purchase calls after which an intent fails, or stays in doubt if a
-	// call is open. Default 50.
+	// call is open. By default it is 50, not counting the calls that fail during an outage.
 	MaxCalls int
 
 	// MaxChargeableCalls caps the calls that could each have been charged: the first, and each one
-	// with a new key or no key after an unknown outcome. The intent then needs manual review. Default 3.
+	// with a new key or no key after an unknown outcome. The intent then fails if lookups prove
+	// that nothing was sold, and otherwise needs manual review. Default 3.
 	MaxChargeableCalls int
 
 	// MaxUnreadableCalls is the lower cap that applies after an unreadable response. Default 2.
@@ -36,6 +37,9 @@ type Policy struct {
 	// ReviewAfter is how long a search may take before manual review is requested. The search continues
 	// afterwards. Default 30 s.
 	ReviewAfter time.Duration
+
+	// waitsOutOutages is false if MaxCalls was set explicitly.
+	waitsOutOutages bool
 }
 
 const (
@@ -55,7 +59,9 @@ const (
 
 // WithDefaults fills in the zero fields.
 func (p Policy) WithDefaults() Policy {
-	p.MaxCalls = cmp.Or(p.MaxCalls, 50)
+	if p.MaxCalls == 0 {
+		p.MaxCalls, p.waitsOutOutages = 50, true
+	}
 	p.MinLookups = cmp.Or(p.MinLookups, 3)
 	p.MaxFailedLookups = cmp.Or(p.MaxFailedLookups, 500)
 	p.MinSpacing = cmp.Or(p.MinSpacing, time.Second)

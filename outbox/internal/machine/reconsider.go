@@ -22,8 +22,9 @@ func ReviewsToReconsider(caps carrier.Capabilities) []Reason {
 // step that a claim would plan in a state. If a job can make progress, the conclusion hands the intent back to one. It
 // closes no call, so the usual rules still decide whether anything is bought.
 func Reconsider(p Progress, why Reason, caps carrier.Capabilities, policy Policy, plan func(State) Step) (Conclusion, bool) {
-	if why == ChargeableCallsSpent && p.WrittenOff+1 >= policy.chargeableCalls(p.Unreadable) ||
-		why == AttemptsSpent && p.Spent() >= policy.MaxCalls {
+	spent := why == ChargeableCallsSpent && p.WrittenOff+1 >= policy.chargeableCalls(p.Unreadable) ||
+		why == AttemptsSpent && p.Spent() >= policy.MaxCalls
+	if spent && p.giveUp(why).State == InDoubt {
 		return Conclusion{}, false
 	}
 	c := lookAgain(ReviewEnded, 0).note("resumed")

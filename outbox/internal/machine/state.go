@@ -116,14 +116,14 @@ type Progress struct {
 	Now   time.Time
 
 	// Calls counts all recorded purchase calls. OpenCalls have an unknown outcome, Deferrals were
-	// postponed by the carrier, and Unbegun were never sent.
+	// postponed by the carrier or met an outage, and Unbegun were never sent.
 	Calls, OpenCalls, Deferrals, Unbegun int
 
 	// WrittenOff counts how often open calls were closed because lookups found nothing. Each time may
 	// hide a charge if the lookup is not as reliable as configured.
 	WrittenOff int
 
-	// Unreadable is true if the carrier has answered a call with a response we could not interpret.
+	// Unreadable is true if the carrier has answered a call with a response that may mean a sale, but could not be used.
 	Unreadable bool
 
 	// Streak is the latest response and how often it came in a row.
@@ -179,9 +179,12 @@ type Progress struct {
 	// CanVoid is true if the carrier can void labels.
 	CanVoid bool
 
-	// OthersSold is true if the account has recovered from a fault, by selling another order's label,
-	// since this intent's last call. It is read only when a response needs it.
-	OthersSold bool
+	// Struck is true if the order has already given the current choice a strike.
+	Struck bool
+
+	// Blame is known only once a call has failed. waits is true if that failure uses no attempt.
+	Blame Blame
+	waits bool
 }
 
 // Streak counts identical consecutive responses.

@@ -97,12 +97,15 @@ func (s *Service) describe(a Account) intent.Account {
 
 // Limits returns the account as the dispatcher sees it.
 func (s *Service) Limits(a Account) dispatch.Account {
-	name := a.Carrier.Name()
+	name, caps := a.Carrier.Name(), a.Carrier.Capabilities()
 	d := dispatch.Account{
 		Name: name, RequestsPerMinute: a.RequestsPerMinute, RatePerSecond: a.RatePerSecond, DoubtBudget: a.DoubtBudget,
 		Lease: s.cfg.Leases.Of(name) + a.slotWaits(), Queue: jobs.SharedQueue,
-		Resolves:      a.Carrier.Capabilities().Class(0) != carrier.Blind,
+		Resolves:      caps.Class(0) != carrier.Blind,
 		Configuration: a.Carrier.Account() + " " + strconv.Itoa(int(a.OptionsSum)) + " " + a.Configuration,
+	}
+	if caps.Lookup != nil && (caps.Class(0) != carrier.Keyed || machine.ReplaysFailures(caps)) {
+		d.QuietPeriod = caps.Lookup.QuietPeriod()
 	}
 	if a.Share > 0 {
 		d.Queue = jobs.Queue(name)

@@ -92,11 +92,8 @@ func (a *Attempt) call(ctx context.Context) machine.Conclusion {
 	res := a.buy(ctx)
 	took := a.cfg.Now().Sub(sent)
 	a.cfg.Metrics.CarrierCalls.WithLabelValues(a.Order.Carrier, string(res.Outcome)).Observe(took.Seconds())
-	if res.FaultMayBeOrder {
-		a.Before.OthersSold = a.cfg.Faults.RecoveredSince(context.WithoutCancel(ctx), a.Order.Carrier, a.Before.LastCallUntil)
-	}
-	conclusion := machine.ConcludeCall(a.Before, res, a.Account.Caps, a.cfg.Policy)
-	a.report(res, sent, &conclusion)
+	a.pass.report.SentAt = sent
+	conclusion := a.judge(ctx, a.Before, res, false)
 	a.log("purchase call", conclusion, zap.String("outcome", string(res.Outcome)), zap.String("carrier_code", res.Code), zap.Duration("took", took))
 	return conclusion
 }

@@ -76,13 +76,7 @@ func (r *router) move(a *applicant, to int) (trial bool) {
 	if to == all.Current {
 		return false
 	}
-	unavailable := func(name string) machine.Reason {
-		s := r.standing(a, name)
-		if s.Unproven {
-			return machine.Reason(policy.CarrierDown)
-		}
-		return machine.Reason(s.Reason)
-	}
+	unavailable := func(name string) machine.Reason { return machine.Reason(r.standing(a, name).Reason) }
 	conclusion, ok := machine.ConcludeMove(a.Progress, columns.Values(all.List, (*failover.Choice).Summary), all.Current, to, unavailable)
 	if !ok {
 		return false

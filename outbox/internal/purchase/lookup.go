@@ -31,6 +31,9 @@ func (a *Attempt) lookUp(ctx context.Context) machine.Conclusion {
 	if a.Before.Restored && err == nil {
 		conclusion = a.followAssumedCall(conclusion, found)
 	}
+	if conclusion.Label != nil && !a.Before.Restored {
+		a.worker.doubtResolved(ctx, a.logger, a.Order.Carrier)
+	}
 	a.log("look-up", conclusion, zap.Int("found", len(found)), zap.Duration("took", took), zap.Error(err))
 	return conclusion
 }

@@ -89,7 +89,7 @@ func (w *Worker) UsePass(ctx context.Context, job *Job, p *Pass) error {
 		if leave == nil {
 			return river.JobSnooze(wait)
 		}
-		defer func() { leave(dispatch.Health(p.report.Result)) }()
+		defer func() { leave(Health(p.report.Result)) }()
 		if err := p.Permit.Wait(ctx); err != nil {
 			return err
 		}

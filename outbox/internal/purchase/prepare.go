@@ -22,7 +22,7 @@ func (a *Attempt) recordAndCall(ctx context.Context, lookup machine.Conclusion) 
 	// If an earlier call was sent, the order was quoted before it. An assumed call may never have been sent.
 	if lookup.Reason == "" || a.Before.Restored {
 		if refusal, over := a.quoteOverLimit(ctx); over {
-			return a.refusedUnsent(refusal, lookup), nil
+			return a.refusedUnsent(ctx, refusal, lookup), nil
 		}
 	}
 	prepared, unsent := a.prepare(ctx, lookup)
@@ -90,7 +90,7 @@ func (a *Attempt) prepare(ctx context.Context, lookup machine.Conclusion) (carri
 		// The lease was too short, which is not the carrier's fault. The next lease is longer.
 		return carrier.Preparation{}, new(a.unrecorded(lookup, leaseTooShort))
 	default:
-		return carrier.Preparation{}, new(a.refusedUnsent(prepared.Refusal, lookup))
+		return carrier.Preparation{}, new(a.refusedUnsent(ctx, prepared.Refusal, lookup))
 	}
 }
 
@@ -123,12 +123,11 @@ func (a *Attempt) sendPreparation(
 }
 
 // refusedUnsent ends an attempt that was refused before its purchase call, with no call open.
-func (a *Attempt) refusedUnsent(refusal carrier.Result, lookup machine.Conclusion) machine.Conclusion {
+func (a *Attempt) refusedUnsent(ctx context.Context, refusal carrier.Result, lookup machine.Conclusion) machine.Conclusion {
 	refusal.Unreadable = nil // Nothing can have been charged.
-	a.pass.report.Result = refusal
 	before := a.Before
 	before.OpenCalls = 0
-	c := machine.ConcludeCall(before, refusal, a.Account.Caps, a.cfg.Policy)
+	c := a.judge(ctx, before, refusal, true)
 	c.Closes, c.Counts, c.WritesOff = machine.AllCalls, true, a.Before.OpenCalls > 0
 	c.Evidence = append(lookup.Evidence, c.Evidence...)
 	a.log("preparation", c, zap.String("outcome", string(refusal.Outcome)), zap.String("carrier_code", refusal.Code))

@@ -16,7 +16,7 @@ import (
 	"waybill/outbox/internal/txn"
 )
 
-// probe returns the probe of an account, which quotes an order that has failed there. A connector that cannot quote gets
+// probe returns the probe of an account, which quotes an order that the carrier has accepted. A connector that cannot quote gets
 // the request that checks its credentials instead.
 func (s *Service) probe(a Account) dispatch.Probe {
 	return func(ctx context.Context, permit *dispatch.Permit, intentID uuid.UUID) bool {
@@ -31,8 +31,7 @@ func (s *Service) probe(a Account) dispatch.Probe {
 		if !ok {
 			return true
 		}
-		_, err := quote(ctx, permit, rater, ship, min(a.Timeout, rankTimeout), a.Timeout)
-		return err == nil || errors.Is(err, carrier.ErrNoRates) || refusesShipment(err)
+		return !showsOutage(quote(ctx, permit, rater, ship, min(a.Timeout, rankTimeout), a.Timeout))
 	}
 }
 
@@ -52,11 +51,22 @@ func (s *Service) shipmentAt(ctx context.Context, account string, intentID uuid.
 	defer cancel()
 	var request []byte
 	err := s.cfg.Txn.DB.QueryRow(ctx, `SELECT `+failover.RequestSQL("$2")+` FROM label_intents AS i WHERE i.intent_id = $1`, intentID, account).Scan(&request)
-	return ship, err == nil && json.Unmarshal(request, &ship) == nil
+	ok = err == nil && json.Unmarshal(request, &ship) == nil
+	ship.ShipDate = "" // It may have passed.
+	return ship, ok
 }
 
-// refusesShipment reports whether a quote failed because of the shipment, which shows that the carrier is working.
-func refusesShipment(err error) bool {
+// showsOutage judges the quote of a shipment that the carrier has accepted before. A refusal of the shipment or of the
+// account is no outage, and neither is a request that Waybill did not send.
+func showsOutage(rates []carrier.Rate, err error) bool {
 	var response interface{ HTTPStatus() int }
-	return errors.As(err, &response) && (response.HTTPStatus() == http.StatusBadRequest || response.HTTPStatus() == http.StatusUnprocessableEntity)
+	var fault *carrier.AccountError
+	switch {
+	case errors.As(err, &fault), errors.Is(err, carrier.ErrNoRates), errors.Is(err, dispatch.ErrNoSlot), errors.Is(err, txn.ErrUnavailable):
+		return false
+	case errors.As(err, &response):
+		return response.HTTPStatus() != http.StatusBadRequest && response.HTTPStatus() != http.StatusUnprocessableEntity
+	default:
+		return len(rates) == 0
+	}
 }

@@ -69,19 +69,14 @@ func (s *Service) ReportStored(logger *zap.Logger, account string, c machine.Con
 func (s *Service) ReportSearch(ctx context.Context, logger *zap.Logger, account string, c machine.Conclusion) {
 	s.ReportStored(logger, account, c)
 	if c.State.Final() || c.Reason == machine.LostLabelCancelled {
-		if err := s.cfg.Dispatcher.DoubtResolved(ctx, account); err != nil {
-			logger.Warn("the account's doubt budget was not updated", zap.String("carrier", account), zap.Error(err))
-		}
+		s.doubtResolved(ctx, logger, account)
 	}
 }
 
-// report keeps the result of a purchase call for the dispatcher, which judges the account's health by it.
-func (a *Attempt) report(res carrier.Result, sent time.Time, c *machine.Conclusion) {
-	if c.Reason == machine.RefusedRepeatedly {
-		res.AccountFault = "" // The order was the cause.
+func (s *Service) doubtResolved(ctx context.Context, logger *zap.Logger, account string) {
+	if err := s.cfg.Dispatcher.DoubtResolved(ctx, account); err != nil {
+		logger.Warn("the account's doubt budget was not updated", zap.String("carrier", account), zap.Error(err))
 	}
-	a.pass.report.Result, a.pass.report.SentAt = res, sent
-	a.pass.report.MayNeedReview = c.Search || c.SettledBy == machine.SettledByPerson
 }
 
 // The log messages of a purchase that was not sent.

@@ -125,7 +125,7 @@ func (r *router) standing(a *applicant, name string) policy.Standing {
 	case account.gateDown():
 		return policy.Standing{Reason: policy.CarrierDown, Silent: true}
 	}
-	s.Trial = s.Trial && !a.worker.crowded(a.job, name)
+	s.Trial = s.Trial && !a.worker.crowded(a.job, name) && (s.Reason != policy.CarrierDown || !a.Progress.NextCallIsLast(r.cfg.Policy))
 	return s
 }
 
@@ -167,9 +167,9 @@ func (r *router) askForStep(a *applicant, trial bool) routed {
 		}
 		return routed{result: river.JobSnooze(c.Plan.Delay)}
 	case step == machine.LookupStep:
-		// The lookup that can prove absence may continue to the call, unless that would wait for a slot or be the order's last.
+		// The lookup that can prove absence may continue to the call, unless that would wait, be a trial or be the order's last.
 		t.Need = r.purchaseNeed(a, open)
-		if held || account.RequestsPerMinute > 0 || lastCall || !c.Before.LookupMayProve(*lookup, r.cfg.Policy) || !r.session.Allows(name, *t) {
+		if standing.Reason != "" || account.RequestsPerMinute > 0 || lastCall || !c.Before.LookupMayProve(*lookup, r.cfg.Policy) || !r.session.Allows(name, *t) {
 			t.Need = policy.Request
 		}
 	case step == machine.CallStep, step == machine.PrepareStep, step == machine.WaitStep:
@@ -179,7 +179,11 @@ func (r *router) askForStep(a *applicant, trial bool) routed {
 		} else if open && lookup != nil {
 			a.wakeBy(a.Progress.Now.Add(reconsiderInOutage))
 		} else if lastCall {
-			t.Need, trial = policy.LastCall, false
+			// A round would wake the order for every trial at its other choices, so it watches those itself.
+			t.Need, t.Route, trial = policy.LastCall, nil, false
+			if a.Progress.HasFallback {
+				a.wakeBy(a.Progress.Now.Add(reconsiderEvery))
+			}
 		}
 	default:
 		return routed{pass: &Pass{Account: account, held: held, routed: true}}

@@ -35,8 +35,7 @@ type Waiting struct {
 }
 
 // parkedColumn selects the account and reason of a parked intent i as an array. The
-// need 0 is a request that buys nothing, which only a throttle or the request limit delays. The need 4 is an order's
-// last call, which also waits while the account is being tested.
+// need 0 is a request that buys nothing, which only a throttle or the request limit delays.
 var parkedColumn = `CASE WHEN i.finished_at IS NULL THEN (
 	SELECT ARRAY[` + accountid.NameSQL("t.carrier") + `, CASE
 		WHEN EXISTS (SELECT FROM database_lineage WHERE singleton AND lost_reason <> '') THEN 'lost_commits'
@@ -44,7 +43,7 @@ var parkedColumn = `CASE WHEN i.finished_at IS NULL THEN (
 		WHEN t.need = 0 THEN CASE WHEN a.throttled_until > now() THEN 'throttled' WHEN d.pace_seconds > 0 THEN 'request_limit' ELSE 'queued' END
 		ELSE coalesce(
 			nullif(` + accountstate.StateSQL + `, 'active'),
-			CASE WHEN d.down OR t.need = 4 AND d.memory @> '{"probation": true}' THEN 'carrier_down' END, nullif(d.bottleneck, ''), 'queued'
+			CASE WHEN d.down OR d.memory ? 'health' THEN 'carrier_down' END, nullif(d.bottleneck, ''), 'queued'
 		)
 	END]
 	FROM dispatch_tickets AS t
@@ -57,12 +56,13 @@ var parkedColumn = `CASE WHEN i.finished_at IS NULL THEN (
 // RefusedToken is the lease token, in SQL, of an order that the last worker did not understand.
 const RefusedToken = `'ffffffff-ffff-ffff-ffff-ffffffffffff'::uuid`
 
-// blockedColumn selects why an intent i cannot be bought whatever its account allows, or "".
+// blockedColumn selects why an intent i cannot be bought although it may not be parked, or "".
 var blockedColumn = `CASE
 	WHEN i.finished_at IS NOT NULL OR i.settled_by = 'person' THEN ''
 	WHEN (SELECT k.lease_token FROM idempotency_keys AS k WHERE k.caller_id = i.caller_id AND k.idem_key = i.idem_key) = ` + RefusedToken + `
 		THEN 'worker_outdated'
 	WHEN ` + EarlierUnfinished + ` THEN 'earlier_version'
+	WHEN i.not_before > now() AND (SELECT d.memory ? 'health' FROM dispatch_accounts AS d WHERE d.carrier = i.carrier) THEN 'carrier_down'
 	ELSE ''
 END`
 

@@ -5,6 +5,9 @@ import (
 	"time"
 )
 
+// ShortThrottle is the longest throttle that an order waits out although it has an alternative.
+const ShortThrottle = 30 * time.Second
+
 // Limits are an account's configured rates. Zero means no limit.
 type Limits struct {
 	RequestsPerMinute  float64
@@ -21,6 +24,9 @@ type Account struct {
 
 	// Resolves is true if a repeat or a lookup can settle a purchase whose response was lost.
 	Resolves bool
+
+	// QuietPeriod is that of the account's lookup, if each lost response costs its order a chargeable call.
+	QuietPeriod time.Duration
 
 	// Configuration changes when the account's settings do.
 	Configuration string
@@ -53,38 +59,11 @@ type Account struct {
 
 // Memory is the state that only the policy reads. It is stored as JSON.
 type Memory struct {
-	// Trust is the number of recent readable responses, as of TrustAt.
-	Trust   float64   `json:"trust"`
-	TrustAt time.Time `json:"trust_at"`
+	Breaker
+	Probes
+	Window
 
-	// Proven is the highest Trust of the last hours, as of TrustAt. It was earned under the configuration ProvenFor.
-	Proven    float64 `json:"proven,omitzero"`
-	ProvenFor string  `json:"proven_for,omitzero"`
-
-	// Failures counts consecutive failed purchases, which made the carrier count as down at DownAt.
-	// LeftInDoubt is true if the outcome of the latest is unknown.
-	Failures    int       `json:"failures"`
-	DownAt      time.Time `json:"down_at"`
-	LeftInDoubt bool      `json:"left_in_doubt"`
-
-	// Doubt is the used part of the doubt budget, which last grew at DoubtAt. Setbacks counts the failed trials since.
-	Doubt    float64   `json:"doubt,omitzero"`
-	DoubtAt  time.Time `json:"doubt_at,omitzero"`
-	Setbacks float64   `json:"setbacks,omitzero"`
-
-	// New purchases stopped at StoppedAt. The next probe is due at ProbeAt, and quotes the intent LastUnknown.
-	// ProbeFailed is true if a probe has failed since the last trial, so that a successful one shows a change.
-	StoppedAt   time.Time `json:"stopped_at,omitzero"`
-	ProbeAt     time.Time `json:"probe_at,omitzero"`
-	LastUnknown [16]byte  `json:"last_unknown,omitzero"`
-	ProbeFailed bool      `json:"probe_failed,omitzero"`
-
-	// Probation lasts from a successful probe until sales have drained the doubt. TrialNext lasts until its first purchase.
-	Probation bool `json:"probation,omitzero"`
-	TrialNext bool `json:"trial_next,omitzero"`
-
-	// The next trial purchase is due at TrialAt, and goes to an order that has failed before if
-	// TrialRetries is set.
+	// No trial purchase goes before TrialAt. The next goes to an order that has failed before if TrialRetries is set.
 	TrialAt      time.Time `json:"trial_at"`
 	TrialRetries bool      `json:"trial_retries"`
 
@@ -113,7 +92,7 @@ func (a *Account) Obstacle(need Need, now time.Time) Reason {
 	switch {
 	case need.spends() && a.SpendLimit > 0 && a.Spent+a.Reserved >= a.SpendLimit:
 		return SpendReserved
-	case need.Buys() && a.suspicion(now) == "" && a.InFlight >= a.window(now):
+	case need.Buys() && a.TrialsOnly(need, now) == "" && a.InFlight >= a.window(now):
 		return Concurrency
 	case need.Buys() && a.nextPurchase(now).Sub(now) > Horizon:
 		return PurchaseRate
@@ -126,15 +105,14 @@ func (a *Account) Obstacle(need Need, now time.Time) Reason {
 
 // Hold returns the obstacle that lies with the carrier or the account, or "".
 func (a *Account) Hold(need Need, now time.Time) Reason {
+	trialsOnly, awaitsResponse := a.TrialsOnly(need, now), a.InFlight > 0 && a.LeftInDoubt && a.Tripped(now)
 	switch {
 	case need.Buys() && a.Paused:
 		return Paused
 	case need.spends() && a.exhausted():
 		return SpendLimit
-	case need.Buys() && !a.trialDue(now) && a.suspicion(now) != "", need.spends() && a.needsProbe():
-		return a.suspicion(now)
-	case a.spares(need, now):
-		return CarrierDown
+	case trialsOnly != "" && (awaitsResponse || a.trialAt(a.backoff(need), now).After(now)):
+		return trialsOnly
 	case now.Before(a.ThrottledUntil):
 		return Throttled
 	default:
@@ -142,15 +120,38 @@ func (a *Account) Hold(need Need, now time.Time) Reason {
 	}
 }
 
+// TrialsOnly returns why work with this need may go only as a trial, or "". Unclear refusals do not stop new orders,
+// because a run of bad addresses looks the same. A long throttle counts until a sale, because it often continues.
+func (a *Account) TrialsOnly(need Need, now time.Time) Reason {
+	switch {
+	case !need.Buys():
+		return ""
+	case a.Fault != "":
+		return a.Fault
+	case a.Tripped(now), need == Retry && a.Unclear >= DownAfter:
+		return CarrierDown
+	case a.throttledLong(now):
+		return Throttled
+	default:
+		return ""
+	}
+}
+
+func (a *Account) throttledLong(now time.Time) bool {
+	return !a.ThrottledSince.IsZero() && a.ThrottledUntil.Sub(a.ThrottledSince) > ShortThrottle && now.Sub(a.ThrottledUntil) < ShortThrottle
+}
+
 func (a *Account) exhausted() bool { return a.SpendLimit > 0 && a.Spent >= a.SpendLimit }
 
-// Unmetered reports whether work with this need may go without using any budget. Its workers then need
-// not coordinate.
+// Unlimited reports whether no limit applies to work with this need, apart from a blind account's window.
+func (a *Account) Unlimited(need Need, now time.Time) bool {
+	busy := a.trust(now) >= fullTrust && a.Doubt == 0 && a.TrialsOnly(Retry, now) == ""
+	return a.RequestsPerMinute == 0 && a.Hold(need, now) == "" && (!need.Buys() || busy && a.PurchasesPerSecond == 0 && a.SpendLimit == 0)
+}
+
+// Unmetered reports whether work with this need may go without using any budget. Its workers then need not coordinate.
 func (a *Account) Unmetered(need Need, now time.Time) bool {
-	if a.RequestsPerMinute > 0 || a.Hold(need, now) != "" {
-		return false
-	}
-	return !need.Buys() || a.PurchasesPerSecond == 0 && a.SpendLimit == 0 && a.suspicion(now) == "" && a.window(now) >= InitialWindow+fullTrust && a.Doubt == 0
+	return (a.Resolves || !need.Buys()) && a.Unlimited(need, now)
 }
 
 // Check returns why work that has just arrived must be parked, or "". It never overtakes parked work
@@ -183,10 +184,8 @@ func (a *Account) Take(w Work, now time.Time) Grant {
 		a.LastPurchase = a.nextPurchase(now)
 		g.Slot = latest(g.Slot, a.LastPurchase)
 		a.InFlight++
-		if a.testing(now) {
-			a.PostponeTrial(now)
-			a.ProbeFailed = a.ProbeFailed && !a.TrialNext
-			a.TrialRetries, a.TrialNext = w.Need == Purchase, false
+		if a.TrialsOnly(w.Need, now) != "" {
+			a.TrialAt, a.TrialRetries = now.Add(TrialEvery), w.Need == Purchase
 		}
 	}
 	if w.Need.spends() && a.SpendLimit > 0 {
@@ -197,34 +196,24 @@ func (a *Account) Take(w Work, now time.Time) Grant {
 	return g
 }
 
-// NextChange returns how long parked work will certainly stay parked, unless a response arrives or an
-// operator acts. It returns false if only those can release it.
-func (a *Account) NextChange(now time.Time) (time.Duration, bool) {
-	var times []time.Time
+// NextChange returns how long parked work will stay parked, up to limit, unless a response arrives or an operator acts.
+func (a *Account) NextChange(limit time.Duration, now time.Time) time.Duration {
+	if a.Releasable(now) {
+		return 0
+	}
 	for _, need := range a.Waiting {
-		switch a.Obstacle(need, now) {
-		case "":
-			return 0, true
-		case RequestLimit:
-			times = append(times, a.nextRequest(now).Add(-Horizon))
-		case PurchaseRate:
-			times = append(times, a.nextPurchase(now).Add(-Horizon))
-		case Throttled, OutOfFunds, BadCredentials, CarrierDown:
-			if need.spends() && a.needsProbe() || a.spares(need, now) {
-				continue // It waits for a probe, a response, or much longer than an idle round.
-			}
-			if need.Buys() && a.suspicion(now) != "" {
-				times = append(times, latest(a.ThrottledUntil, a.trialAt(now)))
-			} else {
-				times = append(times, a.ThrottledUntil)
-			}
-		case Paused, SpendLimit, NotConfigured, Concurrency, SpendReserved, Queued:
+		at := latest(a.ThrottledUntil, a.nextRequest(now).Add(-Horizon))
+		if need.Buys() {
+			at = latest(at, a.nextPurchase(now).Add(-Horizon))
+		}
+		if a.TrialsOnly(need, now) != "" {
+			at = latest(at, a.trialAt(a.backoff(need), now))
+		}
+		if at.After(now) {
+			limit = min(limit, at.Sub(now))
 		}
 	}
-	if len(times) == 0 {
-		return 0, false
-	}
-	return slices.MinFunc(times, time.Time.Compare).Sub(now), true
+	return limit
 }
 
 // Standing says whether an order that has a choice should use the account.
@@ -232,11 +221,11 @@ type Standing struct {
 	// Reason is empty if the account sells, however long its queue is.
 	Reason Reason
 
-	// Trial is true if the account takes one order now: to test whether the Reason still applies, or on probation.
+	// Trial is true if the account takes one order now: to test whether the Reason still applies, or while it recovers.
 	Trial bool
 
-	// Unproven is true if that order would be the only evidence that purchases work again.
-	Unproven bool
+	// Avoid lists the classes whose orders take that trial only if they have no other account.
+	Avoid [classes]bool
 
 	// Silent is true if even a quote would go unanswered: the carrier is down or throttled for long.
 	Silent bool
@@ -244,33 +233,37 @@ type Standing struct {
 
 // Standing returns the account's standing. A short throttle does not affect it.
 func (a *Account) Standing(now time.Time) Standing {
-	s := Standing{Reason: a.suspicion(now)}
-	s.Silent = a.Down() && !a.trialDue(now) || a.needsProbe() || a.throttledLong(now) && now.Before(a.ThrottledUntil)
+	s := Standing{Reason: a.TrialsOnly(Purchase, now), Silent: a.throttledLong(now) && now.Before(a.ThrottledUntil)}
+	if a.Tripped(now) {
+		parkedGoFirst := a.LeftInDoubt && slices.Contains(a.Waiting, Purchase)
+		for class := range Class(classes) {
+			s.Avoid[class] = parkedGoFirst || a.trialAt(a.optionalBackoff(class), now).After(now)
+		}
+		s.Silent = s.Silent || a.trialAt(a.backoff(Purchase), now).After(now) || a.ProbeFailed && s.Avoid[Normal]
+	}
 	if a.Paused || a.exhausted() {
 		s.Reason = a.Hold(Purchase, now)
+	} else if s.Reason == "" && a.Draining && a.InFlight >= a.window(now) {
+		s.Reason = CarrierDown
 	}
-	if s.Reason == "" && a.Probation {
-		return a.probationStanding(now)
-	}
-	s.Trial = s.Reason != "" && a.Obstacle(Purchase, now) == ""
+	s.Trial = (s.Reason != "" || a.Draining) && !s.Silent && a.Obstacle(Purchase, now) == ""
 	return s
 }
 
 // Prefer returns the position in route of the account that an order should use: the first that sells,
-// or whose trial purchase the order may be. It returns false if there is none. A packer's order uses an
-// unproven account only if it has no other.
+// or whose trial purchase the order may be. It returns false if there is none.
 func Prefer(route []string, class Class, standing func(account string) Standing) (int, bool) {
-	unproven := -1
+	avoided := -1
 	for i, account := range route {
 		switch s := standing(account); {
 		case s.Reason != "" && !s.Trial:
-		case !s.Unproven || class != High:
+		case !s.Avoid[class]:
 			return i, true
-		case unproven < 0:
-			unproven = i
+		case avoided < 0:
+			avoided = i
 		}
 	}
-	return unproven, unproven >= 0
+	return avoided, avoided >= 0
 }
 
 func latest(a, b time.Time) time.Time {

@@ -16,34 +16,30 @@ import (
 type blindAccount struct {
 	policy.Account
 
-	now                  time.Time
-	flights              []time.Time
-	sold, doubts, probes int
+	now            time.Time
+	flights        []time.Time
+	doubts, probes int
 }
 
 // tick advances a second, in which a call ends two seconds after it began.
 func (b *blindAccount) tick(orders int, unknown func() bool, probeResponds bool) {
 	b.now = b.now.Add(time.Second)
 	for len(b.flights) > 0 && !b.flights[0].After(b.now) {
-		b.flights, b.InFlight = b.flights[1:], b.InFlight-1
-		if unknown() {
+		verdict := policy.Sold
+		if b.flights = b.flights[1:]; unknown() {
+			verdict = policy.NeedsReview
 			b.doubts++
-			b.AddDoubt(b.now)
-			b.Observe(policy.Lost, 1, b.now)
-		} else {
-			b.sold++
-			b.Observe(policy.Readable, 1, b.now)
 		}
+		b.Observe(verdict, 1, b.now)
+		b.Finish(verdict, b.now)
 	}
 	if b.ProbeDue(b.now) {
 		b.probes++
-		b.EndProbe(probeResponds, false, b.now)
+		b.EndProbe(probeResponds, b.now)
 	}
 	for range orders {
-		if b.Standing(b.now).Reason == "" && b.Check(policy.Purchase, b.now) == "" {
-			if b.Take(policy.Work{Need: policy.Purchase}, b.now).Unmetered {
-				b.InFlight++
-			}
+		if s := b.Standing(b.now); (s.Reason == "" || s.Trial && !s.Avoid[policy.Normal]) && b.Check(policy.Purchase, b.now) == "" {
+			b.Take(policy.Work{Need: policy.Purchase}, b.now)
 			b.flights = append(b.flights, b.now.Add(2*time.Second))
 		}
 	}
@@ -65,7 +61,7 @@ func TestAnHoursOutageStaysWithinTheBudget(t *testing.T) {
 				b.tick(perSecond, always, probeResponds)
 			}
 			require.LessOrEqual(t, b.doubts, inFlight+policy.DefaultDoubtBudget)
-			require.Less(t, b.probes, 150)
+			require.Less(t, b.probes, 300)
 
 			recovery := 35 // A probe that failed before is good evidence when it succeeds.
 			if probeResponds {
@@ -95,7 +91,7 @@ func TestTheShareOfUnknownOutcomesDecides(t *testing.T) {
 		sound := blindAccount{now: epoch}
 		for range 600 {
 			sound.tick(10, share(0.005), true)
-			require.False(t, sound.Down(), "seed %d", seed)
+			require.False(t, sound.Tripped(sound.now), "seed %d", seed)
 		}
 		require.Greater(t, sound.doubts, policy.DefaultDoubtBudget, "rare doubts never add up to a stop")
 	}
@@ -104,8 +100,7 @@ func TestTheShareOfUnknownOutcomesDecides(t *testing.T) {
 func stopped() *policy.Account {
 	var a policy.Account
 	for range policy.DefaultDoubtBudget / 2 {
-		a.AddDoubt(epoch)
-		a.Observe(policy.Lost, 1, epoch)
+		a.Observe(policy.NeedsReview, 1, epoch)
 	}
 	return &a
 }
@@ -115,36 +110,53 @@ func TestTheTrialIsABulkOrderWithoutAnAlternative(t *testing.T) {
 	a, now := stopped(), epoch.Add(time.Minute)
 	a.Waiting = []policy.Need{policy.Purchase}
 	parked := []policy.Work{order(policy.High, "packer"), order(policy.Low, "wave"), order(policy.High, "packer")}
-	require.Empty(t, a.Release(parked, 10, 10, now), "no trial before a probe")
-	require.False(t, a.Standing(now).Trial)
+	require.Empty(t, a.Release(parked, 10, 10, epoch), "no trial before the backoff ends")
+	require.False(t, a.Standing(epoch).Trial)
 
-	a.EndProbe(true, true, now)
-	require.Equal(t, policy.Standing{Reason: policy.CarrierDown}, a.Standing(now), "an order with an alternative stays away")
+	require.True(t, a.Standing(now).Avoid[policy.Normal], "an order with an alternative stays away")
 	released := a.Release(parked, 10, 10, now)
 	require.Len(t, released, 1)
 	require.Equal(t, 1, released[0].Index)
 
 	a.InFlight--
-	a.Observe(policy.Readable, 1, now)
+	a.Observe(policy.Sold, 1, now)
 	require.Equal(t, 0, a.Release(slices.Delete(parked, 1, 2), 10, 10, now)[0].Index)
 }
 
-func TestProbesThatAlwaysFailDelayATrialOnly(t *testing.T) {
+func TestProbesThatFailAtRandomStayWithinTheBudget(t *testing.T) {
 	t.Parallel()
-	a := stopped()
-	a.EndProbe(false, true, epoch.Add(29*time.Minute))
-	a.EndProbe(false, false, epoch.Add(time.Hour))
-	require.True(t, a.Down())
-	a.EndProbe(false, true, epoch.Add(time.Hour))
-	require.False(t, a.Down())
+	b, random := blindAccount{now: epoch}, rand.New(rand.NewPCG(1, 0))
+	for range 3600 {
+		b.tick(50, always, random.IntN(2) == 0)
+	}
+	require.LessOrEqual(t, b.doubts, policy.DefaultDoubtBudget)
+}
+
+func TestAHangingBlindCarrierGetsLittleMoreThanWasInFlight(t *testing.T) {
+	t.Parallel()
+	for _, perSecond := range []int{1, 20, 400} {
+		s := &sim{random: rand.New(rand.NewPCG(1, 0)), latency: time.Second, verdict: func(*job) policy.Verdict { return policy.Sold }}
+		var arrive func()
+		arrive = func() {
+			s.batch(1, order(policy.Normal, "shop"))
+			s.after(time.Second/time.Duration(perSecond), arrive)
+		}
+		arrive()
+		s.run(time.Minute)
+		require.Empty(t, s.parked, "the account keeps up")
+		inFlight := s.InFlight
+		s.latency = time.Hour
+		s.run(20 * time.Second)
+		require.LessOrEqual(t, s.InFlight, inFlight+policy.DefaultDoubtBudget/2+1)
+	}
 }
 
 func TestResolvedAndOldDoubtsDoNotCount(t *testing.T) {
 	t.Parallel()
 	a := stopped()
 	a.ResolveDoubt()
-	require.False(t, a.Down())
-	a.AddDoubt(epoch.Add(2 * time.Hour))
+	require.False(t, a.Tripped(epoch))
+	a.Observe(policy.NeedsReview, 1, epoch.Add(2*time.Hour))
 	require.InDelta(t, 1, a.Doubt, 0)
 }
 
@@ -154,8 +166,7 @@ func TestAPackerKeepsItsAlternativeUntilThereIsEvidence(t *testing.T) {
 	probed := func(responses ...bool) *policy.Account {
 		a := stopped()
 		for _, responded := range responses {
-			a.BeginProbe(time.Second, now)
-			a.EndProbe(responded, false, now)
+			a.EndProbe(responded, now)
 		}
 		return a
 	}
@@ -169,7 +180,7 @@ func TestAPackerKeepsItsAlternativeUntilThereIsEvidence(t *testing.T) {
 		"Bulk":               {probed(true), &policy.Account{}, policy.Normal, 0, 0},
 		"QuotesHadFailed":    {probed(false, true), &policy.Account{}, policy.High, 0, 0},
 		"NoOtherAccount":     {probed(true), &policy.Account{Paused: true}, policy.High, 0, 0},
-		"NoBulkOrderYet":     {probed(true), &policy.Account{}, policy.High, 29 * time.Minute, 1},
+		"NoBulkOrderYet":     {probed(true), &policy.Account{}, policy.High, 28 * time.Minute, 1},
 		"NoBulkOrderForLong": {probed(true), &policy.Account{}, policy.High, 31 * time.Minute, 0},
 	} {
 		accounts := map[string]*policy.Account{"first": c.first, "second": c.second}

@@ -1,53 +1,109 @@
 package policy
 
 import (
-	"math"
+	"cmp"
 	"time"
 )
 
+// State is the state of an account's circuit breaker. TestTransitions lists the transitions.
+type State string
+
+// The states.
 const (
-	// InitialWindow is the number of purchases that an account without trust may have in flight. With the four
-	// that may follow before the fifth unreadable response pauses it, it bounds the cost of a bad batch.
-	InitialWindow = 10
+	Healthy    State = "healthy"    // Closed: purchases go up to the concurrency limit.
+	Down       State = "down"       // Open: purchases wait, and probes run.
+	Recovering State = "recovering" // Half-open: one trial purchase goes, and then a growing number.
+)
 
-	// Each readable response adds one to the window. That trust decays with trustLife, and is lost once
-	// the account has been idle for as long.
-	trustLife = 30 * time.Second
+// Health describes a circuit breaker. Cause is for operators to read. NextTrial is set only while the account is down.
+type Health struct {
+	State     State     `json:"state"`
+	Cause     string    `json:"cause,omitzero"`
+	NextTrial time.Time `json:"next_trial,omitzero"`
+}
 
-	// After a break, an account may return to its highest trust. That memory decays with provenLife, and is lost once
-	// the account has been idle for as long.
-	provenLife = 2 * time.Hour
-
-	// From fullTrust on, purchases in flight are no longer counted. maxTrust keeps a busy account above it.
-	fullTrust = 1000
-	maxTrust  = 2 * fullTrust
-
-	// DownAfter is the number of consecutive failed purchases after which the carrier counts as down.
+const (
+	// DownAfter is the number of consecutive failed purchases that trip the breaker.
 	DownAfter = 10
 
-	// TrialEvery is how often one purchase tests whether an account sells again.
-	TrialEvery = 5 * time.Second
+	// DefaultDoubtBudget is also the smallest. Half of a budget trips the breaker, and the other half pays for trials.
+	DefaultDoubtBudget = 10
 
-	// After unknown outcomes, the interval of probes and repeats grows to 10% of the outage so far, up to maxTrialEvery.
-	maxTrialEvery = 30 * time.Second
-
-	// maxTrialLead bounds how long a clock that was set back can delay a trial.
-	maxTrialLead = 2 * time.Minute
-
-	// ShortThrottle is the longest throttle that an order waits out although it has an alternative.
-	ShortThrottle = 30 * time.Second
+	// A whole budget is earned back by doubtSpan readable responses, or after doubtLife without a failure.
+	doubtSpan = 200
+	doubtLife = time.Hour
 )
+
+// Breaker is the evidence from which [Account.Health] derives the state. The previous release shares its JSON names.
+type Breaker struct {
+	// Failures counts the failed purchases since the last sale. LeftInDoubt is true if any had an unknown outcome.
+	Failures    int  `json:"failures"`
+	LeftInDoubt bool `json:"left_in_doubt"`
+
+	// The times of the outage's first and latest failure.
+	FirstFailure time.Time `json:"down_at"`
+	LastFailure  time.Time `json:"doubt_at,omitzero"`
+
+	// Doubt is the used part of the doubt budget. Draining is true from a successful trial until Doubt is zero.
+	Doubt    float64 `json:"doubt,omitzero"`
+	Draining bool    `json:"probation,omitzero"`
+
+	// Unclear counts the refusals since the last sale that either their order or an outage may have caused.
+	Unclear int `json:"unclear,omitzero"`
+}
+
+// Health derives the state of the account's circuit breaker.
+func (a *Account) Health(now time.Time) Health {
+	switch cause := a.tripCause(now); {
+	case cause != "" && a.nextTrial(now).After(now) && (a.InFlight == 0 || !a.trialSent()):
+		return Health{Down, cause, a.nextTrial(now).UTC()}
+	case cause != "":
+		return Health{State: Recovering, Cause: cause}
+	case a.Draining:
+		return Health{State: Recovering, Cause: "orders were recently in doubt"}
+	case a.Unclear >= DownAfter:
+		return Health{State: Recovering, Cause: "orders are refused without a clear cause"}
+	default:
+		return Health{State: Healthy}
+	}
+}
+
+// tripCause returns why the account gets no purchases but trials, or "". A quiet lookup account trips early, because its
+// orders would use up their chargeable calls before DownAfter had failed.
+func (a *Account) tripCause(now time.Time) string {
+	early := a.QuietPeriod > 0 && a.Failures > 1 && now.Sub(a.FirstFailure) > a.QuietPeriod/2
+	switch {
+	case a.doubtRoom() < 1:
+		return "too many orders are in doubt"
+	case a.LeftInDoubt && (a.Failures >= DownAfter || early):
+		return "purchases have unknown outcomes"
+	case a.Failures >= DownAfter:
+		return "purchases fail"
+	default:
+		return ""
+	}
+}
+
+// Tripped reports whether the breaker allows only trials.
+func (a *Account) Tripped(now time.Time) bool { return a.tripCause(now) != "" }
+
+// InOutage is the signal for alerts. It stays true during trials, and ends if probes succeed but no order takes the trial.
+func (a *Account) InOutage(now time.Time) bool {
+	return a.Tripped(now) && !a.SkipBackoff && (!a.LeftInDoubt || a.ProbeFailed || now.Sub(a.nextTrial(now)) < time.Minute)
+}
 
 // Verdict is what an attempt's response says about the carrier.
 type Verdict int
 
 // The verdicts.
 const (
-	NoVerdict  Verdict = iota // No purchase was sent, or the response was about the account's state.
-	Readable                  // The carrier sold a label or refused the order.
-	Failed                    // The call failed, and sold nothing.
-	Lost                      // The outcome of the call is unknown.
-	Unreadable                // The carrier reported a success that the adapter could not interpret.
+	NoVerdict   Verdict = iota // No purchase was sent, or the response was about the account's state.
+	Sold                       // The carrier sold a label.
+	Refused                    // The carrier refused the order.
+	Failed                     // The call failed, and sold nothing.
+	Lost                       // The outcome is unknown, and a repeat or a lookup will resolve it.
+	NeedsReview                // The outcome is unknown, and may need manual review.
+	Unreadable                 // The carrier reported a success that the adapter could not interpret.
 )
 
 // Observe updates the account's health from n responses.
@@ -55,119 +111,56 @@ func (a *Account) Observe(v Verdict, n int, now time.Time) {
 	if v == NoVerdict || n == 0 {
 		return
 	}
-	if v == Readable {
-		a.Trust = min(a.decayed(a.Trust, trustLife, now)+float64(n), maxTrust)
-		a.Proven, a.ProvenFor = max(a.proven(now), a.Trust), a.Configuration
-		a.TrustAt, a.Failures = now, 0
-		a.drainDoubt(n, now)
+	if now.Sub(a.LastFailure) > doubtLife {
+		a.drain(a.Doubt)
+	}
+	switch {
+	case v == Sold:
+		if a.doubtRoom() < 1 && a.trialSent() {
+			a.Doubt, a.Draining = a.doubtBudget()/2-1, true
+		}
+		a.Failures, a.Unclear, a.SkipBackoff = 0, 0, false
+	case v != Refused:
+		a.observeFailures(v, n, now)
+		return
+	case a.Tripped(now): // A carrier that cannot sell may still validate orders, so the next order takes over the trial.
+		a.TrialAt = now
 		return
 	}
-	wasDown := a.Down()
-	a.Failures, a.LeftInDoubt = a.Failures+n, v != Failed
-	if !wasDown && a.Down() {
-		if !a.Probation { // A failed trial continues the same outage.
-			a.DownAt = now
-		}
-		a.PostponeTrial(now)
-		a.StoppedAt, a.ProbeAt = now, a.TrialAt
-	}
-	switch {
-	case a.Down():
-		a.Trust, a.Proven = 0, 0
-	case v == Unreadable:
-		a.Trust /= math.Exp2(float64(n))
-		a.Proven /= math.Exp2(float64(n))
-	}
+	a.addTrust(n, now)
+	a.drain(float64(n) * a.doubtBudget() / doubtSpan)
 }
 
-// PostponeTrial records that the account is being tested now.
-func (a *Account) PostponeTrial(now time.Time) { a.TrialAt = now.Add(a.trialInterval(now)) }
-
-func (a *Account) trialInterval(now time.Time) time.Duration {
-	if !a.needsProbe() {
-		return TrialEvery
+func (a *Account) observeFailures(v Verdict, n int, now time.Time) {
+	relapse := a.Draining && now.Sub(a.TrialAt) < maxBackoff
+	if a.Failures == 0 && !a.Tripped(now) && !relapse {
+		a.FirstFailure, a.LeftInDoubt, a.Probes = now, false, Probes{}
 	}
-	return min(max(TrialEvery, now.Sub(a.DownAt)/10), maxTrialEvery)
-}
-
-// Down reports whether the carrier's latest purchases have all failed, or the account is over its doubt budget.
-func (a *Account) Down() bool { return a.Failures >= DownAfter || a.overBudget() }
-
-// testing reports whether the account's next purchase is a trial.
-func (a *Account) testing(now time.Time) bool { return a.TrialNext || a.suspicion(now) != "" }
-
-// decayed returns what is left of a value that was current at the last readable response.
-func (a *Account) decayed(value float64, life time.Duration, now time.Time) float64 {
-	idle := max(0, now.Sub(a.TrustAt))
-	if idle > life {
-		return 0
+	a.Failures, a.LastFailure, a.LeftInDoubt, a.SkipBackoff = a.Failures+n, now, a.LeftInDoubt || v != Failed, false
+	if v == NeedsReview {
+		a.Doubt += float64(n)
 	}
-	return value * math.Exp(-idle.Seconds()/life.Seconds())
-}
-
-func (a *Account) proven(now time.Time) float64 {
-	if a.ProvenFor != a.Configuration {
-		return 0
-	}
-	return a.decayed(a.Proven, provenLife, now)
-}
-
-// affordable is the number of purchases that the account can risk on the carrier being as it was before a break.
-func (a *Account) affordable(now time.Time) int {
-	switch {
-	case a.SpendLimit > 0 && now.Sub(a.PricedAt) > trustLife: // If prices have risen, each purchase overshoots the limit.
-		return InitialWindow
-	case !a.Resolves: // If the carrier has failed, each purchase may need a person.
-		return a.doubtRoom()
-	default:
-		return math.MaxInt
+	if a.Tripped(now) {
+		a.Window = Window{}
+	} else if v == Unreadable {
+		a.Trust, a.Proven = a.Trust/float64(n+1), a.Proven/float64(n+1)
 	}
 }
 
-// window is the number of purchases that may be in flight. After a recent doubt, it is no more than the account
-// can afford to lose.
-func (a *Account) window(now time.Time) int {
-	former := min(InitialWindow+int(a.proven(now)), a.affordable(now))
-	window := max(former, InitialWindow+int(a.decayed(a.Trust, trustLife, now)))
-	switch {
-	case a.awaitsProof():
-		return 1
-	case a.Doubt > 0:
-		return min(window, a.doubtRoom())
-	default:
-		return window
+// ResolveDoubt records that a lookup or a search has shown an unknown outcome to be a sale.
+func (a *Account) ResolveDoubt() {
+	if a.drain(1); a.Failures < DownAfter {
+		a.Failures = max(0, a.Failures-1)
 	}
 }
 
-// suspicion returns why the account gets only trial purchases, or "". After a long throttle it does so
-// until it has sold a label, so that orders do not return to it only to be throttled again.
-func (a *Account) suspicion(now time.Time) Reason {
-	switch {
-	case a.Fault != "":
-		return a.Fault
-	case a.Down():
-		return CarrierDown
-	case a.throttledLong(now):
-		return Throttled
-	default:
-		return ""
+func (a *Account) drain(doubt float64) {
+	if a.Doubt -= doubt; a.Doubt < 1e-9 {
+		a.Doubt, a.Draining = 0, false
 	}
 }
 
-func (a *Account) throttledLong(now time.Time) bool {
-	return !a.ThrottledSince.IsZero() && a.ThrottledUntil.Sub(a.ThrottledSince) > ShortThrottle && now.Sub(a.ThrottledUntil) < ShortThrottle
-}
+func (a *Account) doubtBudget() float64 { return float64(cmp.Or(a.DoubtBudget, DefaultDoubtBudget)) }
 
-// trialAt returns when the next trial purchase is due. It ignores a time that is too far ahead, which
-// only a change of the clock can cause.
-func (a *Account) trialAt(now time.Time) time.Time {
-	at := now
-	for _, t := range []time.Time{a.TrialAt, a.FaultTrialAt} {
-		if t.Sub(now) <= maxTrialLead {
-			at = latest(at, t)
-		}
-	}
-	return at
-}
-
-func (a *Account) trialDue(now time.Time) bool { return !a.trialAt(now).After(now) }
+// doubtRoom is the number of further orders that may be put in doubt before the breaker trips.
+func (a *Account) doubtRoom() int { return int(a.doubtBudget()/2 - a.Doubt + 1e-9) }

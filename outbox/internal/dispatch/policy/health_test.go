@@ -14,7 +14,7 @@ func TestUnreadableBatchOnAnIdleAccountCostsAtMost20(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		s := newSim(t, policy.Limits{RequestsPerMinute: rapid.SampledFrom([]float64{0, 300, 6000}).Draw(t, "requests per minute")})
-		s.Observe(policy.Readable, rapid.IntRange(0, 100000).Draw(t, "earlier readable responses"), s.now())
+		s.Observe(policy.Sold, rapid.IntRange(0, 100000).Draw(t, "earlier readable responses"), s.now())
 		s.run(drawDuration(t, "idle", 31*time.Second, time.Hour))
 		s.late = rapid.Bool().Draw(t, "late")
 		unreadable := 0
@@ -35,9 +35,13 @@ func TestConcurrencyGrowsWithReadableResponses(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		s := newSim(t, policy.Limits{})
 		s.latency = max(s.latency, 10*roundDelay)
-		s.batch(200, order(policy.Normal, "wave"))
+		first := policy.DefaultDoubtBudget / 2
+		if s.Resolves = rapid.Bool().Draw(t, "resolves"); s.Resolves {
+			first = policy.InitialWindow
+		}
+		s.batch(20*first, order(policy.Normal, "wave"))
 		s.run(s.latency - 1)
-		require.Len(t, s.grants, policy.InitialWindow)
+		require.Len(t, s.grants, first)
 		s.run(5 * s.latency)
 		require.Empty(t, s.parked, "the window doubles with each round trip")
 	})
@@ -45,16 +49,17 @@ func TestConcurrencyGrowsWithReadableResponses(t *testing.T) {
 
 func TestOnlyABusyAccountWithoutLimitsIsUnmetered(t *testing.T) {
 	t.Parallel()
-	var busy policy.Account
+	busy := policy.Account{Resolves: true}
 	require.False(t, busy.Unmetered(policy.Purchase, epoch))
-	busy.Observe(policy.Readable, 5000, epoch)
+	busy.Observe(policy.Sold, 5000, epoch)
 	require.True(t, busy.Take(order(policy.Normal, "wave"), epoch.Add(time.Second)).Unmetered)
-	require.False(t, busy.Unmetered(policy.Purchase, epoch.Add(time.Minute)), "idle")
+	require.False(t, busy.Unmetered(policy.Purchase, epoch.Add(3*time.Hour)), "idle")
 
 	for name, change := range map[string]func(*policy.Account){
 		"RequestLimit": func(a *policy.Account) { a.RequestsPerMinute = 1e6 },
 		"PurchaseRate": func(a *policy.Account) { a.PurchasesPerSecond = 1e6 },
 		"SpendLimit":   func(a *policy.Account) { a.SpendLimit = 1e9 },
+		"Blind":        func(a *policy.Account) { a.Resolves = false },
 		"Paused":       func(a *policy.Account) { a.Paused = true },
 		"OutOfFunds":   func(a *policy.Account) { a.Fault = policy.OutOfFunds },
 		"Throttled":    func(a *policy.Account) { a.ThrottledUntil = epoch.Add(time.Second) },
@@ -86,7 +91,11 @@ func TestRecoveredAccountIsUsedWithinSeconds(t *testing.T) {
 
 		before, outage := len(s.grants), drawDuration(t, "outage", 0, 5*time.Minute)
 		s.run(outage)
-		require.InDelta(t, outage.Seconds()/policy.TrialEvery.Seconds(), len(s.grants)-before, 2, "trial purchases")
+		interval := policy.TrialEvery
+		if reason == policy.CarrierDown { // The backoff begins with the failure.
+			interval += s.latency
+		}
+		require.InDelta(t, outage.Seconds()/interval.Seconds(), len(s.grants)-before, 2, "trial purchases")
 
 		s.verdict = healthy
 		s.run(policy.TrialEvery + s.latency + time.Second)

@@ -20,28 +20,28 @@ func TestConcurrencyAfterABreak(t *testing.T) {
 	}{
 		"Healthy":                {func(*policy.Account) {}, 10 * time.Minute, former},
 		"LongIdle":               {func(*policy.Account) {}, 2*time.Hour + time.Second, slowStart},
-		"Blind":                  {func(a *policy.Account) { a.Resolves = false }, 10 * time.Minute, slowStart},
+		"Blind":                  {func(a *policy.Account) { a.Resolves = false }, 3 * time.Second, policy.DefaultDoubtBudget / 2},
 		"BlindWithALargerBudget": {func(a *policy.Account) { a.Resolves, a.DoubtBudget = false, 80 }, 10 * time.Minute, 40},
 		"Reconfigured":           {func(a *policy.Account) { a.Configuration = "after" }, 10 * time.Minute, slowStart},
 		"OneUnreadable":          {func(a *policy.Account) { a.Observe(policy.Unreadable, 1, epoch) }, 10 * time.Minute, slowStart + 230},
 		"ReconfiguredAndUsedOnce": {func(a *policy.Account) {
 			a.Configuration = "after"
-			a.Observe(policy.Readable, 1, epoch.Add(time.Minute))
+			a.Observe(policy.Sold, 1, epoch.Add(time.Minute))
 		}, 10 * time.Minute, slowStart},
 		"WasDown": {func(a *policy.Account) {
 			a.Observe(policy.Failed, policy.DownAfter, epoch)
-			a.Observe(policy.Readable, 1, epoch)
+			a.Observe(policy.Sold, 1, epoch)
 		}, 10 * time.Minute, slowStart},
 		"SingleOrdersMeanwhile": {func(a *policy.Account) {
 			for minute := range 9 {
-				a.Observe(policy.Readable, 1, epoch.Add(time.Duration(minute+1)*time.Minute))
+				a.Observe(policy.Sold, 1, epoch.Add(time.Duration(minute+1)*time.Minute))
 			}
 		}, 10 * time.Minute, former},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			a := policy.Account{Resolves: true, Configuration: "before"}
-			a.Observe(policy.Readable, 500, epoch)
+			a.Observe(policy.Sold, 500, epoch)
 			tt.change(&a)
 			require.Equal(t, tt.want, a.Room(policy.Purchase, 5000, epoch.Add(tt.idle)))
 		})
@@ -51,12 +51,12 @@ func TestConcurrencyAfterABreak(t *testing.T) {
 func TestSpendLimitNeedsAFreshPriceAfterABreak(t *testing.T) {
 	t.Parallel()
 	a := policy.Account{Resolves: true, SpendLimit: 200_000}
-	a.Observe(policy.Readable, 500, epoch)
+	a.Observe(policy.Sold, 500, epoch)
 	a.LearnPrice("ground", 645, epoch)
 	now := epoch.Add(10 * time.Minute)
 	require.Equal(t, policy.InitialWindow, a.Room(policy.Purchase, 5000, now))
 
-	a.Observe(policy.Readable, 1, now)
+	a.Observe(policy.Sold, 1, now)
 	require.Equal(t, policy.InitialWindow+1, a.Room(policy.Purchase, 5000, now), "a rejection shows no price")
 
 	a.LearnPrice("ground", 645, now)
@@ -69,7 +69,7 @@ func TestPriceRiseDuringABreakCostsAtMostTheInitialWindow(t *testing.T) {
 		s := newSim(t, policy.Limits{})
 		s.Resolves, s.SpendLimit, s.price = true, 200_000, 100_000
 		w := order(policy.Normal, "wave")
-		s.Observe(policy.Readable, 500, s.now())
+		s.Observe(policy.Sold, 500, s.now())
 		s.LearnPrice(w.PriceClass, 645, s.now())
 		s.run(drawDuration(t, "idle", 31*time.Second, time.Hour))
 		s.batch(200, w)
@@ -83,7 +83,7 @@ func TestATrickleNeverEarnsTheConcurrencyOfAWave(t *testing.T) {
 	a, now := policy.Account{Resolves: true}, epoch
 	for range 4 * 3600 {
 		now = now.Add(time.Second)
-		a.Observe(policy.Readable, 1, now)
+		a.Observe(policy.Sold, 1, now)
 	}
 	require.Equal(t, policy.InitialWindow+30, a.Room(policy.Purchase, 5000, now.Add(time.Minute)))
 }
@@ -94,7 +94,7 @@ func TestUnreadableBatchAfterABreakCostsAtMostTheFormerConcurrency(t *testing.T)
 		s := newSim(t, policy.Limits{})
 		s.Resolves = true
 		earlier := rapid.IntRange(0, 100).Draw(t, "earlier readable responses")
-		s.Observe(policy.Readable, earlier, s.now())
+		s.Observe(policy.Sold, earlier, s.now())
 		s.run(drawDuration(t, "idle", 31*time.Second, time.Hour))
 		unreadable := 0
 		s.verdict = func(*job) policy.Verdict {

@@ -33,14 +33,10 @@ func (a *Account) Room(need Need, limit int, now time.Time) int {
 	if spacing := a.Spacing(); spacing > 0 {
 		limit = min(limit, int(Horizon/spacing)+1)
 	}
-	switch {
-	case !need.Buys() || a.Unmetered(need, now):
+	if !need.Buys() || a.Unmetered(need, now) {
 		return limit
-	case a.suspicion(now) != "":
-		return 1
-	default:
-		return min(limit, a.window(now)-a.InFlight)
 	}
+	return min(limit, max(1, a.window(now)-a.InFlight)) // A trial needs no room in the window.
 }
 
 // Release grants as much parked work as the budgets allow, up to limit, in the order of service: by
@@ -64,7 +60,7 @@ func (a *Account) Release(parked []Work, limit, bulkLimit int, now time.Time) []
 		}
 	}
 	// Trial purchases say nothing about the pace.
-	a.Pace.add(len(released), len(released) < len(parked) && a.suspicion(now) == "", a.Spacing(), now)
+	a.Pace.add(len(released), len(released) < len(parked) && a.TrialsOnly(Retry, now) == "", a.Spacing(), now)
 	return released
 }
 
@@ -106,11 +102,12 @@ func (a *Account) nextLane(lanes []*lane, now time.Time) *lane {
 	if len(ready) == 0 {
 		return nil
 	}
-	if a.TrialNext {
-		ready = withoutPackers(ready)
+	if a.LeftInDoubt && a.Tripped(now) { // The trial may leave its order in doubt.
+		ready = preferPurchases(ready, func(w *Work) bool { return w.Need != LastCall })
+		ready = preferPurchases(ready, func(w *Work) bool { return w.Class != High || slices.Contains(a.Waiting, Repeat) })
 	}
-	if a.testing(now) {
-		ready = a.trialCandidates(ready)
+	if a.TrialsOnly(Purchase, now) != "" { // Trials alternate, so that orders which always fail cannot keep an account down.
+		ready = preferPurchases(ready, func(w *Work) bool { return (w.Need != Purchase) == a.TrialRetries })
 	}
 	t := &a.Turns
 	if a.Obstacle(Purchase, now) != "" {
@@ -118,20 +115,20 @@ func (a *Account) nextLane(lanes []*lane, now time.Time) *lane {
 	}
 	class := t.nextClass(ready)
 	ready = slices.DeleteFunc(ready, func(l *lane) bool { return l.head().Class != class })
-	last := t.LastCaller[class]
+	// Callers are served in a circle, beginning after the last one.
+	if later := slices.DeleteFunc(slices.Clone(ready), func(l *lane) bool { return l.head().Caller <= t.LastCaller[class] }); len(later) > 0 {
+		ready = later
+	}
 	next := slices.MinFunc(ready, func(x, y *lane) int {
-		w, v := x.head(), y.head()
-		// Callers are served in a circle, beginning after the last one.
-		return cmp.Or(compareBool(w.Caller <= last, v.Caller <= last), cmp.Compare(w.Caller, v.Caller), w.Since.Compare(v.Since))
+		return cmp.Or(cmp.Compare(x.head().Caller, y.head().Caller), x.head().Since.Compare(y.head().Since))
 	})
 	t.LastCaller[class] = next.head().Caller
 	return next
 }
 
-// trialCandidates alternates trials between new orders and those that have failed before, so that
-// orders which always fail cannot keep an account down.
-func (a *Account) trialCandidates(ready []*lane) []*lane {
-	due := func(l *lane) bool { return l.head().Need.Buys() && (l.head().Need != Purchase) == a.TrialRetries }
+// preferPurchases removes the lanes of all other purchases, if any lane has a preferred one.
+func preferPurchases(ready []*lane, preferred func(*Work) bool) []*lane {
+	due := func(l *lane) bool { return l.head().Need.Buys() && preferred(l.head()) }
 	if !slices.ContainsFunc(ready, due) {
 		return ready
 	}
@@ -158,15 +155,4 @@ func (t *turns) nextClass(ready []*lane) Class {
 	}
 	t.Skipped[next] = 0
 	return next
-}
-
-func compareBool(x, y bool) int {
-	switch {
-	case x == y:
-		return 0
-	case x:
-		return 1
-	default:
-		return -1
-	}
 }

@@ -151,7 +151,7 @@ func drawAccount(t *rapid.T) policy.Account {
 		Waiting:     rapid.SliceOfNDistinct(rapid.SampledFrom(policy.Needs), 1, 4, rapid.ID).Draw(t, "waiting"),
 	}
 	a.LastPurchase = around("last purchase", time.Second)
-	a.Observe(policy.Readable, rapid.SampledFrom([]int{0, 20, 5000}).Draw(t, "readable"), epoch.Add(-time.Second))
+	a.Observe(policy.Sold, rapid.SampledFrom([]int{0, 20, 5000}).Draw(t, "readable"), epoch.Add(-time.Second))
 	if rarely("down") {
 		a.Observe(policy.Failed, policy.DownAfter, epoch.Add(-drawDuration(t, "down for", 0, 2*policy.TrialEvery)))
 	}
@@ -200,11 +200,8 @@ func TestNextChangeIsNeverLate(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
 		a := drawAccount(t)
-		wait, ok := a.NextChange(epoch)
-		require.Equal(t, a.Releasable(epoch), ok && wait <= 0, "rounds would spin, or not start")
-		if !ok {
-			wait = time.Hour
-		}
+		wait := a.NextChange(time.Hour, epoch)
+		require.Equal(t, a.Releasable(epoch), wait <= 0, "rounds would spin, or not start")
 		if wait > 0 {
 			for _, before := range []time.Duration{wait / 2, wait - 1} {
 				require.False(t, a.Releasable(epoch.Add(before)), "work can go after %s, not %s", before, wait)

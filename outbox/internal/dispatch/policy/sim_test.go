@@ -1,6 +1,7 @@
 package policy_test
 
 import (
+	"math"
 	"math/rand/v2"
 	"slices"
 	"sort"
@@ -77,7 +78,7 @@ func newSim(t *rapid.T, limits policy.Limits) *sim {
 		Account: policy.Account{Limits: limits},
 		random:  rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 0)),
 		latency: drawDuration(t, "latency", 10*time.Millisecond, 2*time.Second),
-		verdict: func(*job) policy.Verdict { return policy.Readable },
+		verdict: func(*job) policy.Verdict { return policy.Sold },
 		price:   price,
 	}
 }
@@ -160,7 +161,7 @@ func (s *sim) flood(w policy.Work, followUps int) {
 func (s *sim) wake() {
 	s.rounds++
 	planned := s.rounds
-	if wait, ok := s.NextChange(s.now()); ok {
+	if wait := s.NextChange(math.MaxInt64, s.now()); wait < math.MaxInt64 {
 		s.after(wait+s.upTo(roundDelay), func() {
 			if planned == s.rounds {
 				s.round()
@@ -224,21 +225,21 @@ func (s *sim) finish(j *job, g policy.Grant) {
 		return
 	}
 	verdict := s.verdict(j)
-	if !g.Unmetered {
-		s.InFlight--
-	}
 	if r := g.Reservation; r != nil {
 		s.Reserved -= r.InFlight
-		if verdict != policy.Readable {
+		if verdict != policy.Sold {
 			s.Spent += r.InDoubt
 		}
 	}
-	if verdict == policy.Readable {
+	if verdict == policy.Sold {
 		s.Spent += s.price
 		s.LearnPrice(j.PriceClass, s.price, s.now())
 		s.Fault, s.ThrottledSince = "", time.Time{}
 	}
 	s.Observe(verdict, 1, s.now())
+	if !g.Unmetered {
+		s.Finish(verdict, s.now())
+	}
 	s.wake()
 }
 

@@ -17,7 +17,7 @@ func TestSpendLimitIsExceededByLessThanOneLabel(t *testing.T) {
 		s := newSim(t, policy.Limits{RequestsPerMinute: rapid.SampledFrom([]float64{0, 300}).Draw(t, "requests per minute")})
 		s.price = rapid.Int64Range(1, 5000).Draw(t, "price")
 		s.SpendLimit = rapid.Int64Range(1, 30*s.price).Draw(t, "limit")
-		s.Observe(policy.Readable, rapid.SampledFrom([]int{0, 5000}).Draw(t, "readable responses"), s.now())
+		s.Observe(policy.Sold, rapid.SampledFrom([]int{0, 5000}).Draw(t, "readable responses"), s.now())
 		w := order(policy.Normal, "wave")
 		lost := rapid.IntRange(0, 100).Draw(t, "percentage of responses lost")
 		switch rapid.SampledFrom([]string{"quote", "estimate", "first response"}).Draw(t, "source of the price") {
@@ -30,7 +30,7 @@ func TestSpendLimitIsExceededByLessThanOneLabel(t *testing.T) {
 			if known := w.Quote > 0 || s.Priced(w.PriceClass); known && s.random.IntN(100) < lost {
 				return policy.Failed
 			}
-			return policy.Readable
+			return policy.Sold
 		}
 		s.batch(50, w)
 		s.run(5 * time.Minute)

@@ -30,7 +30,7 @@ const (
 	Purchase             // An order's purchase.
 	Retry                // The purchase of an order that has failed before.
 	Repeat               // A purchase whose price is already reserved, because its earlier call is open.
-	LastCall             // A retry after which the order would need review if the outcome were unknown again.
+	LastCall             // A retry after which the order would fail if the outcome were unknown again.
 )
 
 // Needs lists all needs.

@@ -1,0 +1,65 @@
+package dispatch
+
+import (
+	"context"
+	"time"
+
+	"github.com/google/uuid"
+
+	"waybill/outbox/internal/dispatch/policy"
+)
+
+// recentSale is how long a sale shows that its account works.
+const recentSale = time.Minute
+
+// record is stored beside the policy's memory. The previous release drops most of it, so every field may be missing.
+type record struct {
+	// Sample is the latest order that the carrier has sold or may have sold. Probes quote its shipment.
+	Sample [16]byte `json:"last_unknown,omitzero"`
+
+	// SaleBegan is when the attempt of the latest sale began.
+	SaleBegan time.Time `json:"sale_began,omitzero"`
+
+	// LastUnclear is the order with the latest unclear refusal. Its own repeats say nothing about the account.
+	LastUnclear uuid.UUID `json:"last_unclear,omitzero"`
+
+	// Described is the account's health for processes that lack its configuration. It is zero while the account is healthy.
+	Described description `json:"health,omitzero"`
+
+	// PreviousProbeAt makes workers of the previous release wait for the next trial too.
+	PreviousProbeAt time.Time `json:"probe_at,omitzero"`
+}
+
+type description struct {
+	policy.Health
+
+	InOutage bool `json:"in_outage"`
+}
+
+func (s *state) describe() description {
+	if health := s.Health(s.now); health.State != policy.Healthy {
+		return description{health, s.InOutage(s.now)}
+	}
+	return description{}
+}
+
+// sale is a purchase that succeeded. began is by the process's clock.
+type sale struct {
+	intentID uuid.UUID
+	began    time.Time
+}
+
+func (s *state) recordSale(sold *sale) {
+	if sold != nil && (s.clock(sold.began).After(s.SaleBegan) || s.SaleBegan.After(s.now)) {
+		s.Sample, s.SaleBegan = sold.intentID, s.clock(sold.began)
+	}
+}
+
+// SoldSince reports whether the account has recently sold a label in an attempt that began after the given time of the
+// database. An earlier attempt may have passed the failing step before an outage. sample is the order to probe with.
+func (p *Permit) SoldSince(ctx context.Context, since time.Time) (sold bool, sample uuid.UUID, err error) {
+	err = p.d.observe(ctx, p.account, func(_ *Session, a *state) {
+		sold, sample = a.SaleBegan.After(since) && a.now.Sub(a.SaleBegan) < recentSale, a.Sample
+	})
+	return sold, sample, err
+}

@@ -1,0 +1,97 @@
+package purchase
+
+import (
+	"context"
+
+	"github.com/google/uuid"
+
+	"waybill/carrier"
+	"waybill/outbox/internal/dispatch/policy"
+	"waybill/outbox/internal/machine"
+)
+
+// judge concludes a call or a preparation, and keeps its verdict on the account for the dispatcher.
+func (a *Attempt) judge(ctx context.Context, before machine.Progress, res carrier.Result, preparation bool) machine.Conclusion {
+	report := &a.pass.report
+	if a.pass.Permit.InOutage {
+		before.Blame = machine.BlameAccount
+	}
+	var evidence machine.Blame
+	if before.AwaitsBlame(res) {
+		evidence = a.investigate(context.WithoutCancel(ctx), preparation && res.AboutOrder)
+	}
+	if evidence != machine.BlameUnknown {
+		before.Blame = evidence
+	}
+	c := machine.ConcludeCall(before, res, a.Account.Caps, a.cfg.Policy)
+	if c.Reason == machine.RefusedRepeatedly {
+		res.AccountFault = "" // The order was the cause.
+	}
+	report.Result, report.Verdict = res, verdict(res, &c)
+	report.Unclear, report.WorksForOthers = res.AboutOrder && c.Streak.Count == 1, evidence == machine.BlameOrder
+	if evidence == machine.BlameAccount {
+		report.Verdict = policy.Failed
+	}
+	return c
+}
+
+// Health is what a result says about the carrier. Problems with one order count as refusals, so that they stop no others.
+func Health(res carrier.Result) carrier.Outcome {
+	if res.AboutOrder || res.Code == carrier.CodeOverPrice || res.Code == carrier.CodePaidButFailed {
+		return carrier.Rejected
+	}
+	return res.Outcome
+}
+
+func verdict(res carrier.Result, c *machine.Conclusion) policy.Verdict {
+	switch outcome := Health(res); {
+	case res.AccountFault != "", outcome == carrier.NotBought && res.RetryAfter > 0:
+		return policy.NoVerdict
+	case res.Unreadable != nil && res.Unreadable.Status/100 == 2:
+		return policy.Unreadable
+	case outcome == carrier.Bought:
+		return policy.Sold
+	case outcome == carrier.Rejected:
+		return policy.Refused
+	case outcome == carrier.NotBought:
+		return policy.Failed
+	case c.Search || c.SettledBy == machine.SettledByPerson:
+		return policy.NeedsReview
+	default:
+		return policy.Lost
+	}
+}
+
+// investigate looks for the cause of an unclear refusal. A quote is evidence only if rating was the step that failed.
+func (a *Attempt) investigate(ctx context.Context, rating bool) machine.Blame {
+	sold, sample, err := a.pass.Permit.SoldSince(ctx, a.Before.LastCallUntil)
+	if err != nil {
+		return machine.BlameUnknown
+	}
+	blame := machine.BlameUnknown
+	if rater, ok := a.adapter.(carrier.Rater); ok && rating {
+		blame = a.quoteAnother(ctx, rater, sample)
+	}
+	if blame == machine.BlameUnknown && sold {
+		return machine.BlameOrder
+	}
+	return blame
+}
+
+// quoteAnother quotes a shipment that the account has accepted before. Without one, it quotes a small parcel from the
+// sender to itself. The carrier may never serve that route, so only a success is evidence then.
+func (a *Attempt) quoteAnother(ctx context.Context, rater carrier.Rater, sample uuid.UUID) machine.Blame {
+	ship, accepted := a.worker.shipmentAt(ctx, a.Order.Carrier, sample)
+	if own := a.Order.Shipment; !accepted {
+		ship = carrier.Shipment{Service: own.Service, WeightG: 300, ShipFrom: own.ShipFrom, ShipTo: own.ShipFrom, Format: own.Format}
+	}
+	limit := min(a.timeLeft()/2, rankTimeout)
+	switch rates, err := quote(ctx, a.pass.Permit, rater, ship, limit, limit); {
+	case err == nil && len(rates) > 0:
+		return machine.BlameOrder
+	case accepted && showsOutage(rates, err):
+		return machine.BlameAccount
+	default:
+		return machine.BlameUnknown
+	}
+}
