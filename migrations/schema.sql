@@ -1212,7 +1212,8 @@ CREATE TABLE public.risked_calls (
     risked_at timestamp with time zone DEFAULT now() NOT NULL,
     searches integer DEFAULT 0 NOT NULL,
     next_at timestamp with time zone,
-    tracking_no text
+    tracking_no text,
+    accepted_by text DEFAULT 'account'::text NOT NULL
 );
 
 CREATE TABLE public.schema_migrations (
@@ -2138,7 +2139,12 @@ AS $function$
         AND o.parcel_no > first_parcel - 40 AND o.parcel_no < first_parcel + parcels AND o.parcel_no::bigint + o.pieces > first_parcel
         AND (o.parcel_no <> first_parcel OR o.pieces > parcels AND o.label_version < version)
         AND NOT (
-            o.label_version < version AND o.caller_id = caller AND o.finished
+            o.label_version < version AND o.caller_id = caller AND (o.finished OR EXISTS (
+                SELECT FROM label_intents AS i
+                WHERE i.intent_id = o.intent_id AND i.cancelled_by IS NOT NULL AND i.recovery_id IS NULL
+                    AND NOT EXISTS (SELECT FROM recoveries AS r WHERE i.created_at < coalesce(r.ended_at, 'infinity'))
+                OFFSET 0
+            ))
             AND NOT EXISTS (SELECT FROM all_labels AS l WHERE l.intent_id = o.intent_id AND l.discarded IS NULL AND l.voided_at IS NULL OFFSET 0)
         )
         AND o.end_reason IS DISTINCT FROM 'superseded'

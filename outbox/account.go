@@ -26,7 +26,7 @@ type (
 	AccountStatus = accountstate.Status
 	// AccountSpend is an account's charges in each currency.
 	AccountSpend = accountstate.Spend
-	// AccountRisk sums up what an account has risked by shipping anyway.
+	// AccountRisk sums up what an account has risked by closing calls without proof.
 	AccountRisk = accountstate.Risk
 	// UnreadableResponse is the redacted record of a response that an adapter could not interpret.
 	UnreadableResponse = accountstate.Unreadable

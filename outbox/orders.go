@@ -47,7 +47,8 @@ const (
 	NoSuchKey      = accept.NoSuchKey      // Lookup has not found the key.
 )
 
-// ErrVersionConflict means that the caller has not ordered the previous version of a label, or that it is unfinished.
+// ErrVersionConflict means that the caller has not ordered the previous version of a label, or that this version
+// may still deliver a label.
 var ErrVersionConflict = accept.ErrVersionConflict
 
 // Accept commits the key, the intent and the job of a submission together. If the key or the parcel is taken, it
@@ -78,9 +79,9 @@ func (o *Outbox) Wait(ctx context.Context, last Answer) (Answer, error) {
 }
 
 // MayOrder checks that the caller may order this version of a parcel's label. The first version is always allowed. A
-// later one must wait until the previous one has ended, because both could be bought for one box. After a restore,
-// versions may be repeated in any order, and the workers keep them apart. The errors are ErrVersionConflict and
-// ErrUnavailable.
+// later one must wait until the previous one has ended or is cancelled, because both could be delivered for one box.
+// A cancellation is not enough if a restore concerns the order. After a restore, versions may be repeated in any order,
+// and the workers keep them apart. The errors are ErrVersionConflict and ErrUnavailable.
 func (o *Outbox) MayOrder(ctx context.Context, callerID string, p Parcel) error {
 	return o.MayOrderSubmission(ctx, Submission{CallerID: callerID, Parcel: p})
 }

@@ -12,6 +12,7 @@ import (
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/purchase"
 	"waybill/outbox/internal/search"
+	"waybill/outbox/internal/settle"
 	"waybill/outbox/internal/tracking"
 	"waybill/outbox/internal/void"
 )
@@ -94,7 +95,11 @@ func (o *Outbox) NewSearcher(accounts map[string]Account) *Searcher {
 	return search.NewSearcher(store, o.purchases.LabelJobs("searcher", "intent_id", ungated), o.purchases.ReportSearch)
 }
 
-// EnqueueSearches enqueues a job for every search whose next step is due. Call it about once a second.
+// EnqueueSearches enqueues a job for every search whose next step is due. It also ends the orders in doubt that were
+// cancelled and replaced by a later version, and begins the search for their labels. Call it about once a second.
 func (o *Outbox) EnqueueSearches(ctx context.Context) error {
-	return jobs.Requeuer{Txn: o.txn, Client: o.river}.EnqueueSearches(ctx)
+	if err := (jobs.Requeuer{Txn: o.txn, Client: o.river}).EnqueueSearches(ctx); err != nil || o.lineage.Lost() {
+		return err
+	}
+	return settle.Replaced{Txn: o.txn, Guard: o.requireLineage, Complete: o.intents.ConcludeSearch}.End(ctx)
 }

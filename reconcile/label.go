@@ -106,6 +106,6 @@ type Hint struct {
 
 	Shop, OrderText string
 
-	// Risked is true if the order was shipped anyway after a call to this account, whose label nobody has received.
+	// Risked is true if a call to this account was closed without proof, and nobody has received its label.
 	Risked bool
 }

@@ -94,7 +94,7 @@ func (s *Service) prepare(r Request, lapsed bool) (_ outbox.Submission, known *f
 	}, known, nil
 }
 
-// checkVersion refuses a reprint unless the caller's previous version has finished.
+// checkVersion refuses a reprint unless the caller's previous version has finished or is cancelled.
 func (s *Service) checkVersion(ctx context.Context, submission outbox.Submission) error {
 	err := s.Outbox.MayOrderSubmission(ctx, submission)
 	if !errors.Is(err, outbox.ErrVersionConflict) {
@@ -113,13 +113,19 @@ func (s *Service) checkVersion(ctx context.Context, submission outbox.Submission
 			if i.Parcel.ParcelNo != parcel.ParcelNo || i.Parcel.LabelVersion != previous {
 				continue
 			}
-			switch i.State {
-			case outbox.Pending:
+			switch {
+			case i.CancelRequested && !i.State.Final():
+				if err := s.Outbox.MayOrderSubmission(ctx, submission); !errors.Is(err, outbox.ErrVersionConflict) {
+					return err // It was cancelled since the first check.
+				}
+				return problem.Refuse(problem.LabelVersionConflict, fmt.Sprintf(
+					"Version %d is cancelled, but its label may have been printed before a database restore. Wait for it to finish.", previous))
+			case i.State == outbox.Pending:
 				return problem.Refuse(problem.LabelVersionConflict,
 					fmt.Sprintf("Version %d is still pending. Wait for it to finish, or cancel it.", previous))
-			case outbox.InDoubt:
+			case i.State == outbox.InDoubt:
 				return problem.Refuse(problem.LabelVersionConflict,
-					fmt.Sprintf("Version %d is in doubt. Wait until a lookup or an operator settles it.", previous))
+					fmt.Sprintf("Version %d is in doubt. Wait until it is settled, or cancel it and accept that the carrier may charge for both versions.", previous))
 			default:
 				return nil // It finished since MayOrder.
 			}

@@ -14,11 +14,12 @@ func Consequence(verdict outbox.Verdict) string {
 	case outbox.VerdictBought:
 		return "Each label will be recorded as bought. Waybill will not buy another, and will expect the charge on an invoice."
 	case outbox.VerdictTryAgain:
-		return "Waybill will send each purchase again. If the carrier did sell a label, you may pay twice."
+		return "Waybill will send each purchase again, and keep searching for the first label where the carrier allows that. " +
+			"If the carrier did sell a label and Waybill cannot find and void it, you may pay twice."
 	case outbox.VerdictGiveUp:
 	}
 	return "Each order will end without a label. To ship its parcel, order the next label version. " +
-		"If the carrier did sell a label, it will not be voided."
+		"If the carrier did sell a label, it will not be voided, but Waybill lists it if a later search finds it."
 }
 
 // Explanation introduces the group in a preview.

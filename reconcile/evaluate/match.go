@@ -11,13 +11,16 @@ import (
 	"waybill/reconcile/report"
 )
 
-// risked is true if an intent i has ended after shipping anyway at this account. It is false if the first label may be on
-// the parcel after all, because a person has settled the intent or a restore concerned it.
+// risked is true if an intent i has ended after a risked call to this account. It is false if the first label may be on
+// the parcel after all, because a person's verdict has ended the intent or a restore concerned it.
 const risked = `EXISTS (
 	SELECT FROM risked_calls r
 	WHERE r.intent_id = i.intent_id AND r.carrier = @carrier
 		AND NOT EXISTS (SELECT FROM label_intents o WHERE o.intent_id = r.intent_id AND (o.finished_at IS NULL OR o.recovery_id IS NOT NULL))
-		AND NOT EXISTS (SELECT FROM carrier_calls c WHERE c.intent_id = r.intent_id AND c.reason IN ('settled_by_hand', 'risked_label_not_voided'))
+		AND NOT EXISTS (
+			SELECT FROM carrier_calls c
+			WHERE c.intent_id = r.intent_id AND c.reason IN ('settled_by_hand', 'risked_label_not_voided') AND c.outcome <> 'not_bought_try_again'
+		)
 )`
 
 // charges reads the lines that are not plain, in group order, each with the intent that its

@@ -152,7 +152,7 @@ var guides = map[reconcile.Kind]guide{
 		action: "The label was never used and is not void. Void it in the carrier's portal and ask for a refund.",
 	},
 	reconcile.BilledRisked: {
-		title:  "Lost label billed after shipping anyway",
+		title:  "Lost label billed after it was replaced",
 		action: "Claim the charge, because the label was never printed. Also void it in the carrier's portal, if that is still possible.",
 		claim:  "Charged for a label that we never received or used",
 	},

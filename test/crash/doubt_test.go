@@ -34,7 +34,8 @@ func (s *story) reconsider() bool {
 
 // pursue gives the searches for risked calls half a minute.
 func (s *story) pursue() {
-	for idle := 0; s.scenario.shipsAnyway && idle < 10; {
+	s.witness.hideLabels(false)
+	for idle := 0; s.scenario.takesRisk() && idle < 10; {
 		if !s.round() {
 			idle++
 			s.turn(3 * time.Second)
@@ -42,20 +43,24 @@ func (s *story) pursue() {
 	}
 }
 
+// risks counts the calls that may excuse a second charge. A correct verdict is recorded as a risk too, but excuses none.
 func (s *story) risks() int {
-	return s.count(`SELECT count(*) FROM risked_calls JOIN label_intents USING (intent_id) WHERE caller_id = $1`, s.caller)
+	return s.count(`
+		SELECT count(*) FROM risked_calls JOIN label_intents USING (intent_id)
+		WHERE caller_id = $1 AND (accepted_by <> 'operator' OR $2)`, s.caller, s.scenario.mistaken)
 }
 
-// withoutRisked removes the live labels that shipping anyway may leave behind. Each needs a recorded risk, and none is
-// left unless a person has settled the order or a process was paused.
+// withoutRisked removes the live labels that a risked call may leave behind. Each needs a recorded risk, and none is
+// left unless a person has settled the order as bought or a process was paused.
 func (s *story) withoutRisked(live []carrier.Label, e end) []carrier.Label {
-	if !s.scenario.shipsAnyway {
+	if !s.scenario.takesRisk() {
 		return live
 	}
+	s.require().False(s.scenario.succeeded && len(s.decisions) > 0 && len(s.sleepers) == 0, "a replaced order needed review")
 	own := slices.DeleteFunc(slices.Clone(live), func(l carrier.Label) bool { return l.ID != e.Label })
 	extra := len(live) - len(own)
 	s.require().LessOrEqual(extra+len(s.lostLabels()), s.risks(), "L2: a second charge without a recorded risk")
-	if len(s.decisions) == 0 && len(s.sleepers) == 0 {
+	if !s.settledAsBought() && len(s.sleepers) == 0 {
 		s.require().Zero(extra, "the label of a risked call was not voided")
 	}
 	return own

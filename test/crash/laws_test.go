@@ -31,7 +31,7 @@ type end struct {
 // docs/contributors/architecture.md, and our books against the carrier's.
 func (s *story) requireLaws() {
 	r := s.require()
-	r.Equal(1, s.count(`SELECT count(*) FROM label_intents WHERE caller_id LIKE $1 || '%' AND label_version > 1`, s.caller),
+	r.Equal(1, s.count(`SELECT count(*) FROM label_intents WHERE caller_id LIKE $1 || '%' AND label_version > 1 AND idem_key <> 'next'`, s.caller),
 		"L1, L6: one intent was ordered, and one there is")
 	r.Zero(s.count(`SELECT count(*) FROM idempotency_keys WHERE caller_id LIKE $1 || '%'`, s.caller),
 		"L6: a refusal kept a key")

@@ -47,6 +47,7 @@ type scenario struct {
 	manifest []manifestReply
 
 	dispatching
+	risking
 
 	// quickClass and quickEvents select the cells that make test-crash plays.
 	quickClass  carrier.Class
@@ -95,6 +96,9 @@ var scenarios = map[string]scenario{
 	"ReprintedLate": {replies: scripts["Late"], caps: byKey, quickClass: carrier.ByLookup},
 	"Resent":        {replies: never, caps: byKey, quickClass: carrier.ByLookup, quickEvents: []string{"record"}},
 
+	"TriedAgain":  triedAgain,
+	"NextVersion": cancelledForNextVersion,
+
 	"Pieces":      {pieces: true, replies: lost, quickClass: carrier.ByLookup, quickEvents: []string{"complete", "document"}},
 	"PiecesShort": {pieces: true, replies: []reply{{charge: true, short: true}}, quickClass: carrier.Blind, quickEvents: []string{"call", "settle"}},
 	"PiecesMoved": {pieces: true, replies: scripts["Refused"], fallback: true, quickClass: carrier.Keyed, quickEvents: []string{"call"}},
@@ -129,6 +133,8 @@ func (sc scenario) covers(h hit) bool {
 		return event == "record" || event == "look_up" || h.point == "claim.after_commit" || h.point == "complete.before_commit"
 	case sc.reconfigured:
 		return event == "look_up"
+	case sc.risking != risking{}:
+		return event == "call" || event == "search" || event == "void"
 	case sc.shipsAnyway:
 		return event == "complete" || event == "void" || event == "enqueue_searches"
 	case sc.manifest != nil:
@@ -148,6 +154,7 @@ func (s *story) vary(sc scenario) {
 	s.scenario = sc
 	s.witness.script = append(s.witness.script, sc.replies...)
 	s.witness.manifestScript, s.witness.links, s.witness.shipsAnyway = sc.manifest, sc.links, sc.shipsAnyway
+	s.witness.hideLabels(sc.risking != risking{})
 	if sc.caps != nil {
 		s.witness.caps = *sc.caps
 	}

@@ -188,6 +188,7 @@ func (s *story) play() {
 		s.round()
 		s.withdraw(2, a.IntentID)
 	}
+	s.orderNextVersion()
 	s.reconfigure()
 	s.settle()
 	s.pursue()
@@ -255,7 +256,7 @@ func (s *story) decide() {
 		IntentID: id, Verdict: outbox.VerdictTryAgain, Actor: "ops", Why: "the invoice of the day",
 	}
 	sold, calls := s.witness.ledger()
-	if labels := s.kept(sold[reference]); len(labels) > 0 {
+	if labels := s.kept(sold[reference]); len(labels) > 0 && !s.overlooksSale() {
 		settlement.Verdict, settlement.Account, settlement.Label = outbox.VerdictBought, account, &labels[0]
 	} else {
 		s.tryAgain = calls

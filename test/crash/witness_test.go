@@ -70,6 +70,7 @@ type witness struct {
 	now  func() time.Time
 
 	mu     sync.Mutex
+	hidden bool // Searches miss.
 	script []reply
 	calls  int
 	sold   map[string][]charge // by reference
@@ -169,7 +170,7 @@ func (w *witness) find(seller string, q carrier.Query) []carrier.Label {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	byKey := w.caps.Lookup != nil && w.caps.Lookup.ByKey
-	if w.shipsAnyway && w.calls < 2 {
+	if w.hidden || w.shipsAnyway && w.calls < 2 {
 		return nil
 	}
 	var found []carrier.Label

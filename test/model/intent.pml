@@ -408,7 +408,7 @@ inline concludeCall() {
 	:: (result == refused || result == busy) && earlier -> doubt(); closes = 1
 #endif
 #endif
-	:: result == busy -> to = pending; closes = 1 /* also a refusal that only drops the choice */
+	:: result == busy -> to = pending; closes = 1 /* any number of times, as in an outage; also a refusal that only drops the choice */
 	:: result == busy && !earlier -> to = failed; closes = 1 /* the calls are spent */
 	:: result == odd -> to = in_doubt; by = person
 #ifdef BUG_UNKNOWN_IS_FAILED
@@ -437,7 +437,12 @@ inline concludeLookup() {
 	:: result == bought -> to = purchased; closes = 1
 	:: result == odd -> to = in_doubt; by = person
 	:: result == found_none || result == unknown -> to = in_doubt; by = lookup
-	:: result == unknown || (result == found_none && after_quiet) -> to = in_doubt; by = person /* asked too often */
+	:: result == unknown || (result == found_none && after_quiet) -> to = in_doubt; by = person /* asked too often, or a response claimed a sale */
+#ifdef BUG_FAILED_ON_A_MISS
+	:: result == found_none -> to = failed; closes = MOST_OPEN
+#else
+	:: result == found_none && after_quiet -> to = failed; closes = MOST_OPEN /* the last call is proved unsold */
+#endif
 	fi;
 	proved = result == found_none && after_quiet && by == lookup;
 	after_quiet = false;

@@ -820,6 +820,36 @@ var table = []mutant{
 		"the caller would get a label that is not on the parcel",
 	},
 	{
+		"a verdict records no risk", "outbox/internal/settle/settle.go",
+		one(`if s.Verdict != Bought { //`, `if false { //`),
+		"./outbox", "TestRiskedLabelIsVoided/TryAgainSearch",
+		"the first label would stay live",
+	},
+	{
+		"a replaced order records no risk", "outbox/internal/settle/replaced.go",
+		one(`tx, intentID, ByCaller`, `tx, uuid.Nil, ByCaller`),
+		"./outbox", "TestRiskedLabelIsVoided/ReplacedSearch",
+		"the first label would stay live",
+	},
+	{
+		"a replaced order need not be cancelled", "outbox/internal/recovery/concern.go",
+		one(` AND i.cancelled_by IS NOT NULL`, ``),
+		"./outbox", "TestRiskedLabelIsVoided/ReplacedSearch",
+		"both versions could be delivered",
+	},
+	{
+		"a replaced order frees its parcel after a restore", "outbox/internal/recovery/concern.go",
+		one(`+ ConcernsSQL +`, `+ "false" +`),
+		"./outbox", "TestReplacedOrderAndARestore/Concerned",
+		"its label may be on the parcel",
+	},
+	{
+		"a replaced order ends although a label was shown", "outbox/internal/settle/replaced.go",
+		one(`+ saleShown +`, `+ "false" +`),
+		"./outbox", "TestReplacedOrderStaysInReviewIfALabelWasShown",
+		"nobody could record that label any more",
+	},
+	{
 		"shipping anyway has no daily limit", "outbox/internal/search/risk.go",
 		one(`risked+cents <= limit`, `risked >= 0`),
 		"./outbox", "TestShipAnywayHasLimits/DailyAmount",
@@ -833,7 +863,7 @@ var table = []mutant{
 	},
 	{
 		"a match is voided although it may be in use", "outbox/internal/machine/risk.go",
-		one(`(p.MayBeInUse || inconclusive)`, `inconclusive`),
+		one(`p.MayBeInUse || inconclusive`, `inconclusive`),
 		"./outbox", "TestShipAnywayVoidsNothingAfterASettlement",
 		"an operator may have printed it",
 	},

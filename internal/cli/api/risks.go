@@ -17,7 +17,7 @@ type risksCommand struct {
 	Days uint16 `default:"90" placeholder:"N" help:"Include the calls of the last N days (default ${default})."`
 }
 
-// Run prints what each account has risked by shipping anyway.
+// Run prints what each account has risked by closing calls without proof.
 func (c risksCommand) Run(p *command.Process) error {
 	return withOrders(p, c.ForReading(), func(orders *order.Service) error {
 		risks, listErr := orders.AccountRecords().Risks(p.Ctx, time.Duration(c.Days)*24*time.Hour)
@@ -26,7 +26,7 @@ func (c risksCommand) Run(p *command.Process) error {
 			return err
 		}
 		if len(risks) == 0 {
-			_, err := fmt.Fprintf(p.Stdout, "No account has shipped anyway in the last %d days.\n", c.Days)
+			_, err := fmt.Fprintf(p.Stdout, "No purchase was risked in the last %d days.\n", c.Days)
 			return err
 		}
 		table := command.NewTable(p.Stdout, "ACCOUNT", "CALLS", "CENTS RISKED", "TODAY", "LABELS FOUND", "VOIDED", "CENTS BILLED", "CREDITED")

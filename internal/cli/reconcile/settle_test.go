@@ -397,23 +397,25 @@ func TestSettlingNeedsTheMemory(t *testing.T) {
 
 func TestAChargeForARiskedCallIsClaimed(t *testing.T) {
 	t.Parallel()
-	for name, settledByHand := range map[string]bool{"billed_risked": false, "billed_no_label": true} {
-		t.Run(name, func(t *testing.T) {
+	for verdict, name := range map[string]string{
+		"none": "billed_risked", "not_bought_try_again": "billed_risked", "not_bought_give_up": "billed_no_label", "bought": "billed_no_label",
+	} {
+		t.Run(verdict, func(t *testing.T) {
 			t.Parallel()
 			b := setup(t)
 			l := b.buy(label{n: 1, cents: 840})
 			b.exec(`
 				INSERT INTO risked_calls (intent_id, call_no, carrier, account, reference, service, key_generation, cents)
 				VALUES ($1, 1, 'sim', 'SIM-1', $2, 'ground', 1, 900)`, l.intentID(), reference(1))
-			if settledByHand {
-				b.exec(`INSERT INTO carrier_calls (intent_id, kind, outcome, reason) VALUES ($1, 'settle', 'not_bought_try_again', 'settled_by_hand')`, l.intentID())
+			if verdict != "none" {
+				b.exec(`INSERT INTO carrier_calls (intent_id, kind, outcome, reason) VALUES ($1, 'settle', $2, 'settled_by_hand')`, l.intentID(), verdict)
 			}
 			b.invoiceFile("march.csv", "INV-1", "16.80",
 				row{tracking: tracking(1), ref: reference(1), amount: "8.40"}, row{tracking: "SIM000077", ref: reference(1), amount: "8.40"})
 			require.Equal(t, exitFindings, b.run().status)
 			require.Equal(t, []string{"error " + name + " SIM000077 8.40"}, b.exceptions())
 			claims := slices.DeleteFunc(b.listing(), func(file string) bool { return !strings.HasPrefix(file, "disputes-") })
-			require.Equal(t, settledByHand, len(claims) == 0)
+			require.Equal(t, name == "billed_no_label", len(claims) == 0)
 
 			risks, err := outbox.Accounts{DB: b.pool}.Risks(t.Context(), time.Hour)
 			require.NoError(t, err)

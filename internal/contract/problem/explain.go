@@ -65,7 +65,7 @@ var explanations = map[Code]Explanation{
 		"A call to the carrier ended without a clear response, so the carrier may have sold the label. " +
 			"Waybill is checking with the carrier, or the order needs review by an operator.",
 		"Send the same request again after `Retry-After` seconds, or wait for a webhook. " +
-			"Do not buy the label elsewhere, because you could pay twice.",
+			"If the parcel cannot wait, cancel the order and order the next `label_version`. You could then pay twice, but Waybill voids the first label if it appears.",
 	},
 	ParcelAlreadyLabelled: {
 		"This parcel and label version were already ordered with a different idempotency key. Nothing new was bought.",
@@ -73,7 +73,7 @@ var explanations = map[Code]Explanation{
 			"If the response has no `intent_id`, another caller ordered the parcel; set `shop` if your order numbers overlap with theirs.",
 	},
 	LabelVersionConflict: {
-		"The previous `label_version` of this parcel has not finished, or this caller never ordered it. Versions are bought one after another.",
+		"The previous `label_version` of this parcel has neither finished nor been cancelled, or this caller never ordered it. Versions are bought one after another.",
 		"Order the previous version, wait for it to finish, or cancel it. Then send this request again.",
 	},
 	NotSettleable: {

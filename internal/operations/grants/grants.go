@@ -50,7 +50,7 @@ var (
 		`SELECT, UPDATE (last_used_at) ON api_keys`,
 		`UPDATE (next_at) ON intent_searches`,
 		`UPDATE (wake_at) ON dispatch_tickets`,
-		`INSERT ON label_intents, idempotency_keys, intent_metadata, intent_first_sent, finding_changes`,
+		`INSERT ON label_intents, idempotency_keys, intent_metadata, intent_first_sent, finding_changes, risked_calls`,
 		`INSERT, UPDATE ON first_sent_conflicts`,
 		`SELECT, INSERT ON settlement_keys`,
 		`SELECT ON ` + financeTables,

@@ -25,7 +25,7 @@ type account struct {
 	// Removed is true if no running worker has the account.
 	Removed bool
 
-	// Risk is what the account has risked by shipping anyway.
+	// Risk is what the account has risked by closing calls without proof.
 	Risk outbox.AccountRisk
 }
 

@@ -52,7 +52,7 @@ func TestOverviewShowsADownAccountAndItsRisk(t *testing.T) {
 			'{"doubt": 5, "health": {"state": "down", "cause": "too many orders are in doubt", "next_trial": "2026-03-02T08:05:00Z"}}');
 		INSERT INTO risked_calls (intent_id, call_no, carrier, account, reference, service, key_generation, cents, tracking_no)
 		VALUES (gen_random_uuid(), 1, 'sim', 'SIM-1', 'WB1', 'ground', 1, 910, 'KEPT1')`)
-	v.sees("/", "sim is not buying labels. Carrier down", "Shipping anyway", "9.10", "in the carrier's portal: KEPT1")
+	v.sees("/", "sim is not buying labels. Carrier down", "Risked purchases", "9.10", "in the carrier's portal: KEPT1")
 	v.sees("/", "Too many orders are in doubt", "Next trial Mar 2, 2026, 08:05:00 UTC")
 	v.post("/accounts/sim", "action", "resume", "why", "The outage is over").requireStatus(t, http.StatusSeeOther)
 	require.NotContains(t, v.sees("/", "Resumed sim", "Carrier recovering").text(), "Carrier down")

@@ -189,6 +189,7 @@ var reasons = map[string]string{ //nolint:gosec // G101: bad_credentials is a re
 	"search_refused":                "The carrier refused the search. Check the account's credentials and its access to tracking.",
 	"search_postponed":              "The search could not be sent. Waybill will try again.",
 	"shipped_anyway":                "Searches found no label, so the account ships anyway. The first call may still be charged.",
+	"replaced_in_doubt":             "The caller cancelled this order and ordered a later version. The call may still be charged.",
 	"risk_limit_reached":            "The search found no label, and today's limit for shipping anyway is used up.",
 	"risked_label_found":            "The first call had bought a label after all. Waybill voids it.",
 	"risked_label_not_voided":       "The first call had bought a label after all. It may be in use, so Waybill has not voided it.",

@@ -32,6 +32,8 @@ func TestReprint(t *testing.T) {
 		b.post(t, again).requireProblem(t, problem.LabelVersionConflict)
 		intents, jobs := b.stored(t, o)
 		require.Equal(t, []int{1, 1}, []int{intents, jobs}, "a refusal has no effect")
+		b.sql(t, `UPDATE label_intents SET cancelled_by = 'packer' WHERE intent_id = $1`, id)
+		require.NotEqual(t, id, b.accepted(t, again))
 	})
 
 	t.Run("OfWhatWasBoughtIsAnIntentOfItsOwn", func(t *testing.T) {

@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 
+	"waybill/outbox/internal/recovery"
 	"waybill/outbox/internal/txn"
 )
 
-// ErrVersionConflict means that the caller has not ordered the previous version of a label, or that it is unfinished.
+// ErrVersionConflict means that the caller has not ordered the previous version of a label, or that this version
+// may still deliver a label.
 var ErrVersionConflict = errors.New("the previous label version is missing or unfinished")
 
 // MayOrder returns ErrVersionConflict unless the caller may order this version of a parcel's label. It reads only the
@@ -22,9 +24,9 @@ func (s *Service) MayOrder(ctx context.Context, sub Submission) error {
 	mayBeLost, args := sub.forRecovery().MayBeLostSQL(p.OrderID, p.ParcelNo, p.LabelVersion-1, sub.CallerID, p.OrderText, p.Shop)
 	var allowed bool
 	err := s.cfg.Txn.DB.QueryRow(ctx, `
-		SELECT coalesce(bool_or(label_version = $3 AND caller_id = $4 AND finished), false)
+		SELECT coalesce(bool_or(label_version = $3 AND caller_id = $4 AND (finished OR `+recovery.AbandonedSQL+`)), false)
 			OR `+mayBeLost+` AND coalesce(bool_and(caller_id = $4), true)
-		FROM all_intents
+		FROM all_intents AS o
 		WHERE (order_id = $1 OR order_text = $5 AND shop = $6) AND parcel_no <= $2 AND $2 - parcel_no < pieces`, args...).Scan(&allowed)
 	if err == nil && !allowed {
 		return ErrVersionConflict

@@ -9,12 +9,12 @@ import (
 	"waybill/outbox/internal/txn"
 )
 
-// Risk sums up the calls that an account has closed without proof, in order to ship anyway. Amounts are in minor units of
-// the account's currency.
+// Risk sums up an account's calls that were closed without proof, by ship_anyway, a caller or an operator. Amounts are in
+// minor units of the account's currency.
 type Risk struct {
 	Carrier string
 
-	// Calls counts them, and RiskedCents is their estimated price. RiskedTodayCents counts towards the daily limit.
+	// Calls counts them, and RiskedCents is their estimated price. RiskedTodayCents is what ship_anyway has used of its daily limit.
 	Calls                         int
 	RiskedCents, RiskedTodayCents int64
 
@@ -47,7 +47,9 @@ func (s Store) Risks(ctx context.Context, period time.Duration) ([]Risk, error) 
 			GROUP BY f.carrier
 		)
 		SELECT r.carrier, count(*) AS calls, sum(r.cents)::bigint AS risked_cents,
-			coalesce(sum(r.cents) FILTER (WHERE r.risked_at >= date_trunc('day', now(), coalesce(a.limit_time_zone, 'UTC'))), 0)::bigint AS risked_today_cents,
+			coalesce(sum(r.cents) FILTER (
+				WHERE r.accepted_by = 'account' AND r.risked_at >= date_trunc('day', now(), coalesce(a.limit_time_zone, 'UTC'))
+			), 0)::bigint AS risked_today_cents,
 			count(r.tracking_no) AS found,
 			count(*) FILTER (WHERE EXISTS (
 				SELECT FROM all_labels AS l WHERE l.intent_id = r.intent_id AND l.tracking_no = r.tracking_no AND l.voided_at IS NOT NULL

@@ -23,11 +23,12 @@ const (
 	)`
 
 	// doubtSQL is the estimated price of the day's unpriced labels and calls in doubt, including the calls that were
-	// closed to ship anyway.
+	// closed without proof, unless an operator has found them unsold.
 	doubtSQL = `(
 		SELECT coalesce(sum(s.estimated_cents), 0)::bigint FROM purchase_stats AS s WHERE s.carrier = a.carrier AND s.hour >= ` + DayStartSQL + `
 	) + (
-		SELECT coalesce(sum(r.cents), 0)::bigint FROM risked_calls AS r WHERE r.carrier = a.carrier AND r.risked_at >= ` + DayStartSQL + `
+		SELECT coalesce(sum(r.cents), 0)::bigint FROM risked_calls AS r
+		WHERE r.carrier = a.carrier AND r.accepted_by <> 'operator' AND r.risked_at >= ` + DayStartSQL + `
 	) + (
 		SELECT coalesce(sum(r.doubt_cents), 0)::bigint FROM spend_reservations AS r
 		WHERE r.carrier = a.carrier AND CASE WHEN r.in_doubt AND r.reserved_at >= ` + DayStartSQL + ` THEN ` + UnresolvedSQL + ` END

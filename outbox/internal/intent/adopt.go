@@ -28,7 +28,7 @@ type lateResult struct {
 
 // adopt handles the results of attempts that no longer hold their lease. A label that was bought still ends its
 // intent if no other attempt holds the lease, because that stops further calls. Any other result only becomes
-// evidence in the timeline.
+// evidence in the timeline, unless it shows the label of a risked call.
 func (s *Store) adopt(ctx context.Context, tx pgx.Tx, late []*lateResult) error {
 	if len(late) == 0 {
 		return nil
@@ -73,7 +73,10 @@ func (s *Store) adopt(ctx context.Context, tx pgx.Tx, late []*lateResult) error 
 			w.addEvidence(r, Fenced)
 		}
 	}
-	return s.write(ctx, tx, &w)
+	if err := s.write(ctx, tx, &w); err != nil {
+		return err
+	}
+	return s.pursueLate(ctx, tx, late)
 }
 
 // lockSold locks the keys of the results that report a label. A settlement holds the same lock, so it either sees

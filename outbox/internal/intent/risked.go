@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
 	"waybill/internal/operations/accountid"
@@ -35,4 +36,22 @@ func (s *Store) RecordExtra(ctx context.Context, tx pgx.Tx, x search.Extra) erro
 		w.labels, w.voids = []Result{r}, []jobs.VoidLabel{{LabelID: x.LabelID, Carrier: x.Carrier}}
 	}
 	return s.write(ctx, tx, &w)
+}
+
+// pursueLate passes the labels that purchase calls have returned too late to the pursuits of their intents.
+func (s *Store) pursueLate(ctx context.Context, tx pgx.Tx, late []*lateResult) error {
+	for _, r := range late {
+		if *r.completion != TooLate || r.Conclusion.Label == nil || r.Conclusion.LearnedBy == machine.LearnedByLookup {
+			continue
+		}
+		x := search.Extra{
+			IntentID: r.Lease.IntentID, LabelID: uuid.Must(uuid.NewV7()), Carrier: r.Order.Carrier, Account: r.Account,
+			Generation: r.Order.Generation, Shipment: r.Order.Shipment, BoughtAt: r.BoughtAt,
+		}
+		x.Found = r.Conclusion.Label
+		if err := search.PursueLate(ctx, tx, x, s.RecordExtra); err != nil {
+			return fmt.Errorf("storing a late label of label intent %s: %w", x.IntentID, err)
+		}
+	}
+	return nil
 }

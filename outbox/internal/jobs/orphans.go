@@ -53,9 +53,12 @@ var (
 		table: "manifest_batches", id: "batch_id",
 		waiting: "manifest_batches AS w WHERE w.next_at < now() - interval '" + grace + "'",
 	}
-	searches = Source{table: "intent_searches", id: "intent_id", waiting: `(
-		SELECT intent_id FROM intent_searches WHERE next_at <= now() UNION SELECT intent_id FROM risked_calls WHERE next_at <= now()
-	) AS w`}
+	searches = Source{
+		table: "(SELECT intent_id, carrier FROM intent_searches UNION ALL SELECT intent_id, carrier FROM risked_calls)", id: "intent_id",
+		waiting: `(
+			SELECT intent_id FROM intent_searches WHERE next_at <= now() UNION SELECT intent_id FROM risked_calls WHERE next_at <= now()
+		) AS w`,
+	}
 
 	// Checks are the lookups of a recovery that are due.
 	Checks = Source{table: "recovery_checks", id: "check_id", waiting: "recovery_checks AS w WHERE w.result IS NULL AND w.due_at <= now()"}

@@ -7,16 +7,17 @@ import (
 	"waybill/carrier"
 )
 
-// The reasons of an account that ships anyway.
+// The reasons of calls that are closed without proof.
 const (
 	ShippedAnyway    Reason = "shipped_anyway"
+	ReplacedInDoubt  Reason = "replaced_in_doubt"
 	RiskLimitReached Reason = "risk_limit_reached"
 	RiskedLabelFound Reason = "risked_label_found"
 	RiskedLabelKept  Reason = "risked_label_not_voided"
 )
 
-// ShipAnyway lets a blind account close an open call without proof, and accept that it may have been charged. It is the
-// only exception to the package's invariant. The zero value turns it off.
+// ShipAnyway lets a blind account close an open call without proof, and accept that it may have been charged. The zero
+// value turns it off.
 type ShipAnyway struct {
 	// After is how long searches must have found nothing.
 	After time.Duration
@@ -43,6 +44,14 @@ func (s Search) shipAnyway(miss Evidence) SearchConclusion {
 	return SearchConclusion{Conclusion: c.note("risked")}
 }
 
+// ConcludeReplaced ends a cancelled order without proof, because its caller has ordered a later version.
+func ConcludeReplaced() Conclusion {
+	return Conclusion{Reason: ReplacedInDoubt}.note("risked").Cancel()
+}
+
+// MinPursuitWait is the delay before the first step of a [Pursuit].
+const MinPursuitWait = 2 * time.Second
+
 // Pursuit is the search for the label of a call that was closed without proof. It acts only once its intent has ended,
 // because until then a match may be the label of a later call.
 type Pursuit struct {
@@ -55,9 +64,13 @@ type Pursuit struct {
 	// Delivered is the tracking number of the intent's label if the searched account has sold it, and otherwise empty.
 	Delivered string
 
-	// MayBeInUse is true if a label that Waybill has not stored may be on a parcel: a person has settled the intent,
+	// MayBeInUse is true if a label that Waybill has not stored may be on a parcel: a person's verdict has ended the intent,
 	// or a restore concerns it.
 	MayBeInUse bool
+
+	// Dismissed lists, by [LabelKey], the labels that an operator knew of when ordering another call. They are not voided,
+	// because the operator may have used them.
+	Dismissed []string
 }
 
 // PursuitConclusion is the result of one search of a [Pursuit].
@@ -80,7 +93,7 @@ func (p Pursuit) Conclude(ship carrier.Shipment, ref string, found []carrier.Lab
 	// Unless the search also shows the delivered label, its match could be that label under another number.
 	distinct := p.Delivered == "" || slices.ContainsFunc(found, func(l carrier.Label) bool { return l.TrackingNo == p.Delivered })
 	switch {
-	case extra >= 0 && distinct && (p.MayBeInUse || inconclusive):
+	case extra >= 0 && distinct && (p.MayBeInUse || inconclusive || slices.Contains(p.Dismissed, LabelKey(found[extra]))):
 		return PursuitConclusion{Found: &found[extra], Reason: RiskedLabelKept}
 	case extra >= 0 && distinct:
 		return PursuitConclusion{Found: &found[extra], Reason: RiskedLabelFound}

@@ -32,7 +32,7 @@ type Search struct {
 	HasFallback           bool
 
 	// ShipAnyway is the account's setting. Affordable is true if its daily limit covers this call, and Risked counts the
-	// intent's calls that were closed without proof before, and RiskedHere those at this account.
+	// intent's calls that were shipped anyway before. RiskedHere counts those that anyone has risked at this account.
 	ShipAnyway         ShipAnyway
 	Affordable         bool
 	Risked, RiskedHere int

@@ -109,6 +109,15 @@ func OtherVersion(i, comparison, condition string) string {
 	)`, SameParcel("o", i), comparison, i, condition)
 }
 
-// EarlierUnfinished is true if an earlier version of an intent i is unfinished. Only a recovery accepts
-// such an order.
-var EarlierUnfinished = `(i.label_version > 1 AND ` + OtherVersion("i", "<", "o.finished_at IS NULL") + `)`
+// LaterVersion is true if the caller of an intent i has ordered a later version of any of its parcels.
+var LaterVersion = `EXISTS (
+	SELECT FROM all_intents AS o
+	WHERE ` + ShareParcel("o", "i") + ` AND o.label_version > i.label_version AND o.caller_id = i.caller_id
+	OFFSET 0
+)`
+
+// EarlierUnfinished is true if an intent i has an earlier version o that is unfinished, and is not exempt by the
+// given condition. Only a recovery accepts such an order.
+func EarlierUnfinished(exempt string) string {
+	return `(i.label_version > 1 AND ` + OtherVersion("i", "<", "o.finished_at IS NULL AND NOT ("+exempt+")") + `)`
+}

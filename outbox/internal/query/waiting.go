@@ -61,7 +61,7 @@ var blockedColumn = `CASE
 	WHEN i.finished_at IS NOT NULL OR i.settled_by = 'person' THEN ''
 	WHEN (SELECT k.lease_token FROM idempotency_keys AS k WHERE k.caller_id = i.caller_id AND k.idem_key = i.idem_key) = ` + RefusedToken + `
 		THEN 'worker_outdated'
-	WHEN ` + EarlierUnfinished + ` THEN 'earlier_version'
+	WHEN ` + EarlierUnfinished("o.cancelled_by IS NOT NULL AND o.recovery_id IS NULL") + ` THEN 'earlier_version'
 	WHEN i.not_before > now() AND (SELECT d.memory ? 'health' FROM dispatch_accounts AS d WHERE d.carrier = i.carrier) THEN 'carrier_down'
 	ELSE ''
 END`

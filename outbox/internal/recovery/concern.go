@@ -25,6 +25,12 @@ const OpenSQL = `EXISTS (SELECT FROM recoveries WHERE ended_at IS NULL)`
 // ConcernsSQL is true if a restore may have lost part of the history of an intent i.
 var ConcernsSQL = `EXISTS (SELECT FROM recoveries AS r WHERE ` + concernsIntent + `)`
 
+// AbandonedSQL is true if an intent o is cancelled and no restore concerns it. Such an order does not hold up its parcel's next
+// version, because it has delivered no label, and any label that it has bought is voided.
+var AbandonedSQL = `EXISTS (
+	SELECT FROM label_intents AS i WHERE i.intent_id = o.intent_id AND i.cancelled_by IS NOT NULL AND NOT ` + ConcernsSQL + ` OFFSET 0
+)`
+
 // concernsIntent is [concerns] for a row i of label_intents.
 var concernsIntent = concerns(`(SELECT f.first_sent_at FROM intent_first_sent AS f WHERE f.intent_id = i.intent_id)`)
 
@@ -53,8 +59,8 @@ func concerns(firstSent string) string {
 // isNew is true if the order i is known to have been first sent after the recovery r began. It may be NULL otherwise.
 //
 // A caller that states an earlier time is believed even after an operator's declaration, because it may be repeating
-// late. A later time counts only if the parcel's previous version is on record and has ended. Otherwise that version
-// was lost, and the recovery's checks must account for its label.
+// late. A later time counts only if the parcel's previous version is on record and has ended or is cancelled. Otherwise
+// that version was lost, and the recovery's checks must account for its label.
 func isNew(firstSent string) string {
 	return `(
 		SELECT CASE
@@ -67,7 +73,8 @@ func isNew(firstSent string) string {
 				AND NOT EXISTS (SELECT FROM first_sent_conflicts AS x WHERE x.caller_id = i.caller_id AND ` + distrustsSQL + `)
 				AND (i.label_version = 1 OR EXISTS (
 					SELECT FROM all_intents AS o
-					WHERE ` + query.SameParcel("o", "i") + ` AND o.label_version = i.label_version - 1 AND o.caller_id = i.caller_id AND o.finished
+					WHERE ` + query.SameParcel("o", "i") + ` AND o.label_version = i.label_version - 1 AND o.caller_id = i.caller_id
+						AND (o.finished OR (SELECT c.cancelled_by IS NOT NULL FROM label_intents AS c WHERE c.intent_id = o.intent_id))
 					OFFSET 0
 				))
 		END

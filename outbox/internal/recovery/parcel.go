@@ -65,17 +65,13 @@ var Join = `
 	LEFT JOIN LATERAL (
 		SELECT
 			ri.calls = i.calls - i.unbegun AND i.open_calls > 0 AS restored, ri.cleared,
-			EXISTS (
-				SELECT FROM all_intents AS o
-				WHERE ` + query.ShareParcel("o", "i") + ` AND o.label_version > i.label_version AND o.caller_id = i.caller_id
-				OFFSET 0
-			) OR EXISTS (
+			` + query.LaterVersion + ` OR EXISTS (
 				SELECT FROM label_intents AS o JOIN recovery_checks AS c USING (intent_id)
 				WHERE ` + query.SameParcel("o", "i") + ` AND (c.parcel_no IS NULL OR o.intent_id = i.intent_id)
 					AND (c.label_version > i.label_version AND c.result IN ('live', 'voided') OR c.parcel_no IS NOT NULL AND c.result = 'live')
 				OFFSET 0
 			) AS superseded,
-			` + checking("c.label_version > i.label_version OR c.parcel_no IS NOT NULL") + ` OR ` + query.EarlierUnfinished + ` AS undecided,
+			` + checking("c.label_version > i.label_version OR c.parcel_no IS NOT NULL") + ` OR ` + query.EarlierUnfinished(AbandonedSQL) + ` AS undecided,
 			` + checking("c.reference = i.reference") + ` AS locating,
 			(
 				SELECT ARRAY[c.carrier, c.account] FROM recovery_checks AS c

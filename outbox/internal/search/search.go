@@ -8,8 +8,8 @@
 // If the account replaces lost labels, any other match is discarded, and its confirmed void closes the call. A step that is
 // interrupted is repeated. Manual review is requested only after 30 seconds, because most matches come by then.
 //
-// Shipping anyway inserts a row of risked_calls. Its search, the pursuit, waits until the intent has ended, because both
-// labels have the same reference.
+// A call that is closed without proof gets a row of risked_calls from settle.RecordRisk. Its search, the pursuit, waits until
+// the intent has ended, because a later call's label has the same reference. A pursuit uses a lookup if there is no search.
 package search
 
 import (

@@ -106,15 +106,14 @@ func (w *Searcher) search(ctx context.Context, job *river.Job[jobs.SearchLabel],
 		return err
 	}
 	defer permit.Release()
-	searcher, ok := permit.Carrier.(carrier.Searcher)
-	if !ok || searcher.Capabilities().Search == nil {
+	var find finder
+	if find, r.caps = t.finder(permit.Carrier); find == nil {
 		return nil
 	}
-	r.caps = searcher.Capabilities().Search
 	working := ctx
 	ctx, cancel := context.WithTimeout(ctx, permit.Timeout)
 	defer cancel()
-	if rater, ok := searcher.(carrier.Rater); ok && quote { // The quote comes first, so that the search is as recent as possible.
+	if rater, ok := permit.Carrier.(carrier.Rater); ok && quote { // The quote comes first, so that the search is as recent as possible.
 		quoting, cancel := context.WithTimeout(ctx, permit.Timeout/4)
 		defer cancel()
 		rates, _ := rater.Rates(quoting, r.ship) // If the carrier is down, the price is estimated.
@@ -125,7 +124,7 @@ func (w *Searcher) search(ctx context.Context, job *river.Job[jobs.SearchLabel],
 		return err
 	}
 	_, span := tracing.Call(tracing.Resume(ctx, t.traceParent), "carrier search")
-	r.found, r.err = searcher.Search(ctx, carrier.Query{
+	r.found, r.err = find(ctx, carrier.Query{
 		Reference: t.reference, CarrierKey: machine.CarrierKey(t.caller, t.key, t.generation), Since: t.since, Shipment: r.ship,
 	})
 	span.Failed(r.err != nil).End()
@@ -133,6 +132,25 @@ func (w *Searcher) search(ctx context.Context, job *river.Job[jobs.SearchLabel],
 		return river.JobSnooze(uncountedWait)
 	}
 	return fault.Point(ctx, "search", "after_answer")
+}
+
+// finder is a carrier's search or lookup.
+type finder func(context.Context, carrier.Query) ([]carrier.Label, error)
+
+// finder returns the request that can show the target's label and what that request offers, or nil if there is none.
+func (t target) finder(c carrier.Carrier) (finder, *carrier.Search) {
+	caps := c.Capabilities()
+	searcher, searches := c.(carrier.Searcher)
+	switch {
+	case t.delivered && caps.Lookup != nil && caps.Lookup.ByKey:
+		return nil, nil // The key would only show the delivered label, and use up its reprints.
+	case searches && caps.Search != nil:
+		return searcher.Search, caps.Search
+	case t.risked && caps.Lookup != nil:
+		return c.Find, &carrier.Search{}
+	default:
+		return nil, nil
+	}
 }
 
 // conclude applies the state machine to a result.

@@ -27,6 +27,9 @@ type target struct {
 
 	// since is the time of the intent's first call.
 	since time.Time
+
+	// risked is true for a pursuit, and delivered if the same account has sold the label that the caller received.
+	risked, delivered bool
 }
 
 // state is a search and its intent.
@@ -82,7 +85,7 @@ func load(ctx context.Context, db querier, intentID uuid.UUID) (*state, error) {
 		columns.Read("i.open_calls", &s.OpenCalls),
 		columns.Read("i.cancelled_by IS NOT NULL", &s.Cancelled),
 		columns.Read("i.choices", &choices),
-		columns.Read("(SELECT count(*) FROM risked_calls AS risk WHERE risk.intent_id = i.intent_id)", &s.Risked),
+		columns.Read("(SELECT count(*) FROM risked_calls AS risk WHERE risk.intent_id = i.intent_id AND risk.accepted_by = 'account')", &s.Risked),
 		columns.Read("(SELECT count(*) FROM risked_calls AS risk WHERE risk.intent_id = i.intent_id AND risk.carrier = s.carrier)", &s.RiskedHere),
 		columns.Read("i.unreadable", &s.Unreadable),
 		columns.Read(recovery.SoldTwiceSQL, &s.SoldTwice),

@@ -30,8 +30,7 @@ type Store struct {
 	// Complete stores a decision like the result of a purchase attempt. The intent's key is locked.
 	Complete func(context.Context, pgx.Tx, settle.Decision) error
 
-	// RecordExtra stores a label that a pursuit has found.
-	RecordExtra func(context.Context, pgx.Tx, Extra) error
+	RecordExtra Recorder
 
 	// ShipAnyway holds each account's setting.
 	ShipAnyway map[string]machine.ShipAnyway
@@ -88,7 +87,7 @@ func (st Store) decide(ctx context.Context, tx pgx.Tx, s *state, r result) (c ma
 		}
 	}
 	if c = r.conclude(s, st.Policy); c.Reason == machine.ShippedAnyway {
-		return c, recordRisk(ctx, tx, s, r.ship.Service, cents)
+		return c, settle.RecordRisk(ctx, tx, s.intentID, settle.ByAccount, cents)
 	}
 	return checkLabel(ctx, tx, s, c)
 }

@@ -161,6 +161,11 @@ func (svc Service) apply(ctx context.Context, tx pgx.Tx, s Settlement, d *Decisi
 	if applied || err != nil {
 		return err
 	}
+	if s.Verdict != Bought { // The carrier's portal may lag, so the verdict is no proof.
+		if err := RecordRisk(ctx, tx, s.IntentID, ByOperator, 0); err != nil {
+			return err
+		}
+	}
 	if err := svc.Complete(ctx, tx, *d); err != nil || s.Verdict != TryAgain {
 		return err
 	}

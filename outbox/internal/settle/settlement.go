@@ -1,5 +1,5 @@
 // Package settle applies an operator's or an invoice's verdict to an intent in doubt. It owns
-// the settlement keys and the rules on dismissed labels. It never calls a carrier.
+// the settlement keys, the rules on dismissed labels, and the recording of risked calls. It never calls a carrier.
 package settle
 
 import (

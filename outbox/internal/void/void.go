@@ -77,7 +77,10 @@ func (r *Reprints) Queue(batch *pgx.Batch) {
 					-- In a select list, the series ends with its first match.
 					SELECT FROM (SELECT generate_series(l.label_version + 1, i.label_version - 1) AS version) AS gap
 					WHERE NOT coalesce(
-						(SELECT o.finished_at IS NOT NULL FROM label_intents AS o WHERE `+query.SameParcel("o", "i")+` AND o.label_version = gap.version),
+						(
+							SELECT o.finished_at IS NOT NULL OR o.cancelled_by IS NOT NULL FROM label_intents AS o
+							WHERE `+query.SameParcel("o", "i")+` AND o.label_version = gap.version
+						),
 						(
 							SELECT bool_and(c.result IS NOT DISTINCT FROM 'none') FROM recovery_checks AS c
 							WHERE c.intent_id = i.intent_id AND c.label_version = gap.version
