@@ -57,6 +57,9 @@ type Result struct {
 	// too, and the account's other orders decide. It is false if the carrier has certainly failed. Only with NotBought.
 	AboutOrder bool
 
+	// Outage is true if a label with [CodePaidButFailed] failed because of the carrier rather than the order.
+	Outage bool
+
 	// AccountFault is set if the carrier refused the call because of the account. Only with NotBought.
 	AccountFault AccountFault
 

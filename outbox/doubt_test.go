@@ -209,3 +209,16 @@ func TestABusyBlindAccountReplacesOnlyItsSales(t *testing.T) {
 	now = now.Add(2 * time.Second)
 	require.False(t, uncounted())
 }
+
+func TestChargesThatAnOutageSpoilsStopTheAccount(t *testing.T) {
+	t.Parallel()
+	b := setup(t, canVoid(keyed))
+	for _, outage := range []bool{false, true} {
+		for range policy.DefaultDoubtBudget / 2 {
+			label := &carrier.Label{ID: uuid.NewString(), Cost: carrier.Money{Cents: 600, Currency: "USD"}, Failure: "No label."}
+			b.carrier.will(reply{answer: carrier.Result{Outcome: carrier.Unknown, Code: carrier.CodePaidButFailed, Label: label, Outage: outage}})
+			b.attempted()
+		}
+		require.Equal(t, outage, b.count(`SELECT count(*) FROM dispatch_accounts WHERE down`) == 1)
+	}
+}

@@ -43,6 +43,7 @@ func (a *Adapter) judgeFailure(p carrier.Purchase, s shipment, metaErrors jsonte
 	case s.paidButFailed():
 		label := a.failedLabel(s, reason, p.Shipment)
 		result.Outcome, result.Code, result.Message, result.Label = carrier.Unknown, carrier.CodePaidButFailed, label.Failure, &label
+		result.Outage = carrierhttp.MentionsFailure(reason, p.Shipment)
 	case s.State != "not_created" || reason == "":
 		return carrier.Result{}, false
 	case carrierhttp.MentionsFunds(result.Message):

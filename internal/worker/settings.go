@@ -34,7 +34,7 @@ type Settings struct {
 	WebhookNetworks []netip.Prefix `name:"webhook-networks" env:"WAYBILL_WEBHOOK_NETWORKS" placeholder:"CIDR" help:"Private networks in which webhook endpoints are allowed, such as 10.20.0.0/16. Public addresses are always allowed."`
 	LogLevel        string         `name:"log-level" env:"WAYBILL_LOG_LEVEL" default:"info" enum:"debug,info,warn,error" help:"Minimum log level: debug, info, warn or error (default ${default}). Attempts are logged at info."`
 
-	MaxChargeableCalls   int `name:"max-chargeable-calls" env:"WAYBILL_MAX_CHARGEABLE_CALLS" default:"3" placeholder:"N" help:"Purchase calls per intent that could each have been charged, before manual review (default ${default})."`
+	MaxChargeableCalls   int `name:"max-chargeable-calls" env:"WAYBILL_MAX_CHARGEABLE_CALLS" default:"3" placeholder:"N" help:"Purchase calls per order that could each have been charged, before it fails or needs review (default ${default})."`
 	MaxUnreadableCalls   int `name:"max-unreadable-calls" env:"WAYBILL_MAX_UNREADABLE_CALLS" default:"2" placeholder:"N" help:"The lower cap on chargeable calls after an unreadable response (default ${default})."`
 	PauseAfterUnreadable int `name:"pause-after-unreadable" env:"WAYBILL_PAUSE_AFTER_UNREADABLE" default:"5" placeholder:"N" help:"Consecutive unreadable success responses that pause an account (default ${default})."`
 

@@ -11,11 +11,14 @@ const (
 	firstBackoff = time.Second
 	maxBackoff   = time.Minute
 
+	// maxOutageBackoff applies unless the carrier has refused the account, so that sales resume soon after an outage.
+	maxOutageBackoff = 10 * time.Second
+
 	// maxHonoured bounds a carrier's Retry-After. FedEx blocks token requests for 10 minutes.
 	maxHonoured = 15 * time.Minute
 )
 
-// Backoff spaces out requests for credentials. The wait doubles from a second to a minute. The zero
+// Backoff spaces out requests for credentials. The wait doubles from a second to its limit. The zero
 // value allows a request. It is not safe for concurrent use.
 type Backoff struct {
 	wait  time.Duration
@@ -25,7 +28,11 @@ type Backoff struct {
 
 // Fail starts the next wait, which is at least retryAfter.
 func (b *Backoff) Fail(now time.Time, err error, retryAfter time.Duration) {
-	b.wait = min(max(2*b.wait, firstBackoff), maxBackoff)
+	limit := maxOutageBackoff
+	if _, refused := errors.AsType[*carrier.AccountError](err); refused {
+		limit = maxBackoff
+	}
+	b.wait = min(max(2*b.wait, firstBackoff), limit)
 	b.until, b.err = now.Add(max(b.wait, min(retryAfter, maxHonoured))), err
 }
 

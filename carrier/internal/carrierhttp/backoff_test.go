@@ -70,11 +70,14 @@ func (s *tokenStand) call(t *testing.T, api string) Answer {
 
 func TestFailedFetchesBackOff(t *testing.T) {
 	t.Parallel()
-	for _, status := range []int64{http.StatusUnauthorized, http.StatusServiceUnavailable} {
+	for status, want := range map[int64][]int64{
+		http.StatusUnauthorized:       {0, 1, 3, 7, 15, 31, 63, 123, 183},
+		http.StatusServiceUnavailable: {0, 1, 3, 7, 15, 25, 35, 45, 55},
+	} {
 		s := newTokenStand(t)
 		s.status.Store(status)
 		var fetchedAt []int64
-		for second := range int64(200) {
+		for second := range want[len(want)-1] + 1 {
 			s.elapsed.Store(second)
 			before := s.requests.Load()
 			_, err := s.Token(t.Context())
@@ -84,7 +87,7 @@ func TestFailedFetchesBackOff(t *testing.T) {
 				fetchedAt = append(fetchedAt, second)
 			}
 		}
-		require.Equal(t, []int64{0, 1, 3, 7, 15, 31, 63, 123, 183}, fetchedAt)
+		require.Equal(t, want, fetchedAt)
 		s.status.Store(http.StatusOK)
 		s.elapsed.Store(243)
 		require.Equal(t, http.StatusOK, s.call(t, "purchases").Status)

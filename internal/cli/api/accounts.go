@@ -20,7 +20,7 @@ import (
 type AccountCommands struct {
 	List      listAccountsCommand `cmd:"" help:"Show each account's state and its spend today, and the open work of removed accounts."`
 	Pause     accountChange       `cmd:"" help:"Stop buying from an account. Its orders and automatic voids wait. Lookups, documents and other voids continue."`
-	Resume    accountChange       `cmd:"" help:"Clear an account's pause or fault, or use it again although it is down. The daily spend limit still applies."`
+	Resume    accountChange       `cmd:"" help:"Clear an account's pause or fault, or send a trial purchase now if it is down. The daily spend limit still applies."`
 	Risks     risksCommand        `cmd:"" help:"Show each account's purchases that were given up without proof, and what was billed for them. TODAY is what ship_anyway has used of its daily limit."`
 	Responses responsesCommand    `cmd:"" help:"Show an account's latest unreadable carrier responses, redacted."`
 }

@@ -3,7 +3,7 @@
 //
 // A purchase call is open from the moment it is recorded until its outcome is known. The invariant is
 // that no call which could be charged separately starts while another is open. A call is closed only on
-// proof or by an operator, unless its account has opted into [ShipAnyway].
+// proof, or at a risk that is accepted by an operator, its caller ([ConcludeReplaced]) or its account ([ShipAnyway]).
 package machine
 
 import (

@@ -37,7 +37,7 @@ func (a *Attempt) judge(ctx context.Context, before machine.Progress, res carrie
 
 // Health is what a result says about the carrier. Problems with one order count as refusals, so that they stop no others.
 func Health(res carrier.Result) carrier.Outcome {
-	if res.AboutOrder || res.Code == carrier.CodeOverPrice || res.Code == carrier.CodePaidButFailed {
+	if res.AboutOrder || res.Code == carrier.CodeOverPrice || res.Code == carrier.CodePaidButFailed && !res.Outage {
 		return carrier.Rejected
 	}
 	return res.Outcome
@@ -55,7 +55,7 @@ func verdict(res carrier.Result, c *machine.Conclusion) policy.Verdict {
 		return policy.Refused
 	case outcome == carrier.NotBought:
 		return policy.Failed
-	case c.Search || c.SettledBy == machine.SettledByPerson:
+	case c.Search, c.SettledBy == machine.SettledByPerson, res.Outage: // Each of these costs an order.
 		return policy.NeedsReview
 	default:
 		return policy.Lost
@@ -81,7 +81,7 @@ func (a *Attempt) investigate(ctx context.Context, rating bool) machine.Blame {
 // quoteAnother quotes a shipment that the account has accepted before. Without one, it quotes a small parcel from the
 // sender to itself. The carrier may never serve that route, so only a success is evidence then.
 func (a *Attempt) quoteAnother(ctx context.Context, rater carrier.Rater, sample uuid.UUID) machine.Blame {
-	ship, accepted := a.worker.shipmentAt(ctx, a.Order.Carrier, sample)
+	ship, accepted := a.worker.shipmentAt(ctx, a.adapter, sample)
 	if own := a.Order.Shipment; !accepted {
 		ship = carrier.Shipment{Service: own.Service, WeightG: 300, ShipFrom: own.ShipFrom, ShipTo: own.ShipFrom, Format: own.Format}
 	}

@@ -27,7 +27,7 @@ func (s *Service) probe(a Account) dispatch.Probe {
 		if !ok {
 			return true
 		}
-		ship, ok := s.shipmentAt(ctx, a.Carrier.Name(), intentID)
+		ship, ok := s.shipmentAt(ctx, a.Carrier, intentID)
 		if !ok {
 			return true
 		}
@@ -46,13 +46,13 @@ func responds(ctx context.Context, permit *dispatch.Permit, prober carrier.Probe
 }
 
 // shipmentAt returns an intent's shipment as one of its choices gets it. It returns false if that cannot be read.
-func (s *Service) shipmentAt(ctx context.Context, account string, intentID uuid.UUID) (ship carrier.Shipment, ok bool) {
+func (s *Service) shipmentAt(ctx context.Context, adapter carrier.Carrier, intentID uuid.UUID) (ship carrier.Shipment, ok bool) {
 	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
 	defer cancel()
 	var request []byte
-	err := s.cfg.Txn.DB.QueryRow(ctx, `SELECT `+failover.RequestSQL("$2")+` FROM label_intents AS i WHERE i.intent_id = $1`, intentID, account).Scan(&request)
+	err := s.cfg.Txn.DB.QueryRow(ctx, `SELECT `+failover.RequestSQL("$2")+` FROM label_intents AS i WHERE i.intent_id = $1`, intentID, adapter.Name()).Scan(&request)
 	ok = err == nil && json.Unmarshal(request, &ship) == nil
-	ship.ShipDate = "" // It may have passed.
+	ship.ShipDate = currentShipDate(adapter, &ship, s.cfg.Now())
 	return ship, ok
 }
 

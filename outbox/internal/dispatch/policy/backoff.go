@@ -71,10 +71,8 @@ func (a *Account) trialAt(backoff time.Duration, now time.Time) (at time.Time) {
 	if a.Tripped(now) && !a.SkipBackoff && a.LastFailure.Sub(now) <= maxLead {
 		at = a.LastFailure.Add(backoff)
 	}
-	for _, t := range []time.Time{a.TrialAt, a.FaultTrialAt} {
-		if t.Sub(now) <= maxLead {
-			at = latest(at, t)
-		}
+	if t := latest(a.TrialAt, a.FaultTrialAt); t.Sub(now) <= maxLead {
+		at = latest(at, t)
 	}
 	return at
 }

@@ -73,15 +73,10 @@ type lane struct {
 func (l *lane) head() *Work { return &l.parked[l.indexes[0]] }
 
 func lanesOf(parked []Work) []*lane {
-	type key struct {
-		need   Need
-		class  Class
-		caller string
-	}
-	byKey := map[key]*lane{}
+	byKey := map[Work]*lane{}
 	var lanes []*lane
 	for i, w := range parked {
-		k := key{w.Need, w.Class, w.Caller}
+		k := Work{Need: w.Need, Class: w.Class, Caller: w.Caller}
 		if byKey[k] == nil {
 			byKey[k] = &lane{parked: parked}
 			lanes = append(lanes, byKey[k])
