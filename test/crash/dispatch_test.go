@@ -17,7 +17,7 @@ var dispatcherEvents = []string{"route", "account", "release"}
 func (h hit) dispatches() bool { return slices.Contains(dispatcherEvents, h.event()) }
 
 // dispatching says how a scenario's accounts make work wait. The zero value is a busy account without
-// limits, whose purchases do not ask the dispatcher.
+// limits, whose purchases ask the dispatcher only if it is blind.
 type dispatching struct {
 	// queued parks every job before it may use its account, which also has a request limit.
 	queued bool
@@ -27,6 +27,9 @@ type dispatching struct {
 
 	// returns pauses the first choice between the first and the second call.
 	returns bool
+
+	// down makes every call a trial at an account whose circuit breaker has tripped.
+	down bool
 }
 
 // busy is a failure that proves that nothing was sold.
@@ -47,6 +50,9 @@ func (s *story) prepareAccounts() {
 		s.exec(`DELETE FROM purchase_stats`)
 	}
 	s.exec(`INSERT INTO carrier_accounts (carrier, daily_limit_cents) VALUES ('sim', $1)`, limit)
+	if d.down {
+		s.exec(`INSERT INTO dispatch_accounts (carrier, memory) VALUES ('sim', '{"failures": 10}')`)
+	}
 	if d.queued {
 		s.requestsPerMinute = 600_000 // Slots are waited for in real time.
 	}
@@ -98,6 +104,12 @@ func (s *story) requireDispatched(unbroken bool) {
 	}
 	if s.scenario.returns {
 		r.Equal([]int{1, 1}, []int{moves("failed_over"), moves("returned")}, "the order leaves its first choice and returns")
+	}
+	if s.scenario.down {
+		r.Equal(1, s.count(`
+			SELECT count(*) FROM label_intents
+			WHERE caller_id = $1 AND calls = 3 AND (state = 'purchased' AND deferrals = 2 OR state = 'failed' AND written_off = 3)`, s.caller),
+			"trials use no attempts, but the cap on chargeable calls holds")
 	}
 	if s.scenario.queued {
 		r.Contains(s.processes[0].points(), "release.after_commit", "nothing was parked")

@@ -114,6 +114,14 @@ var scenarios = map[string]scenario{
 		replies: []reply{busy, busy, lost[0]}, fallback: true, dispatching: dispatching{returns: true},
 		quickClass: carrier.Blind, quickEvents: []string{"route", "call"},
 	},
+	"Outage": {
+		replies: []reply{busy, lost[0]}, dispatching: dispatching{down: true}, caps: new(classes[carrier.Keyed]),
+		quickClass: carrier.Keyed, quickEvents: []string{"call"},
+	},
+	"LastCall": {
+		replies: slices.Repeat(never, 3), dispatching: dispatching{down: true}, caps: new(classes[carrier.ByLookup]),
+		quickClass: carrier.ByLookup, quickEvents: []string{"call"},
+	},
 	"LookedUpEarly": {
 		replies: slices.Concat(never, never, scripts["Late"]), fallback: true, caps: keyAndLookup,
 		quickClass: carrier.Keyed, quickEvents: []string{"look_up"},
@@ -131,6 +139,8 @@ func (sc scenario) covers(h hit) bool {
 		return false
 	case sc.connector:
 		return event == "record" || event == "look_up" || h.point == "claim.after_commit" || h.point == "complete.before_commit"
+	case sc.down:
+		return h.point == "account.before_commit" || h.point == "complete.before_commit" || h.point == "complete.after_commit"
 	case sc.reconfigured:
 		return event == "look_up"
 	case sc.risking != risking{}:

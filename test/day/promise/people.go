@@ -8,8 +8,8 @@ const (
 	salesPerDoubt = 20
 )
 
-// reviewsWithinBudget also allows for the purchases that an account may have had in flight when an incident began: ten, and
-// one more for each sale of the last 30 seconds.
+// reviewsWithinBudget also allows for the purchases that an account may have had in flight when an incident began: half of
+// the budget, and one more for each sale of the last two seconds.
 func reviewsWithinBudget(d *record.Day, r *Result) {
 	for _, a := range d.Accounts {
 		if !a.Blind {
@@ -23,9 +23,9 @@ func reviewsWithinBudget(d *record.Day, r *Result) {
 			}
 		}
 		for _, incident := range a.Incidents {
-			allowed += doubtBudget
+			allowed += doubtBudget / 2
 			for _, e := range a.Ledger {
-				if age := incident.From.Sub(e.At).Seconds(); age >= 0 && age < 30 {
+				if age := incident.From.Sub(e.At).Seconds(); age >= 0 && age < 2 {
 					allowed++
 				}
 			}
