@@ -302,8 +302,8 @@ func (n *nemesis) away(ctx context.Context, lasts time.Duration) error {
 }
 
 // spend makes an intent fail. It throttles the carrier, moves waiting intents to their last call, and
-// then takes the carrier away, because throttling alone uses no attempts. Fifty real calls would take
-// 15 minutes.
+// then takes the carrier away, because throttling alone uses no attempts. It also backdates their first call,
+// because an outage uses none for a day.
 func (n *nemesis) spend(ctx context.Context, lasts time.Duration) error {
 	before, _ := n.countIntents(ctx, `state = 'failed'`) // Unknown is none: then it goes on for as long as it may.
 	for ends := time.Now().Add(lasts); time.Now().Before(ends); pause(ctx, 200*time.Millisecond) {
@@ -320,7 +320,7 @@ func (n *nemesis) spend(ctx context.Context, lasts time.Duration) error {
 				LIMIT 2
 				FOR UPDATE OF k, i SKIP LOCKED
 			)
-			UPDATE label_intents AS i SET calls = %d, deferrals = %d, refusals = %d
+			UPDATE label_intents AS i SET calls = %d, deferrals = %d, refusals = %d, first_called_at = now() - interval '25 hours'
 			FROM locked WHERE i.intent_id = locked.intent_id`,
 			spentCalls-1, spentCalls+spentDeferrals, spentDeferrals, spentCalls))
 		if spent, _ := n.countIntents(ctx, fmt.Sprint(`state = 'pending' AND calls >= `, spentCalls)); spent > 0 {
