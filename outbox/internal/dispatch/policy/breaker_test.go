@@ -94,7 +94,7 @@ func TestTransitions(t *testing.T) {
 		{recovering, "a second chargeable call is lost", down, 54 * second, all(lookup, losing, waiting(policy.Retry), after(minute)), trial(0, policy.Lost)},
 		{recovering, "a blind trial is lost", down, 54 * second, all(overBudget, after(minute)), trial(0, policy.NeedsReview)},
 		{recovering, "sales earn the doubt budget back", healthy, 0, soldOnce, responses(79, policy.Sold)},
-		{recovering, "the outage returns", down, 108 * second, soldOnce, trial(minute, policy.NeedsReview)},
+		{recovering, "the outage returns", down, 58500 * time.Millisecond, soldOnce, trial(3*minute, policy.NeedsReview)},
 		{recovering, "a new outage begins", down, 5 * second, soldOnce, trial(10*minute, policy.NeedsReview)},
 		{recovering, "a sale follows unclear refusals", healthy, 0, unclear, responses(1, policy.Sold)},
 	} {
@@ -112,5 +112,15 @@ func TestTransitions(t *testing.T) {
 				require.Equal(t, tt.to == down || b.InFlight > 0, b.Hold(need, b.now) == policy.CarrierDown)
 			}
 		})
+	}
+}
+
+func TestAnIdleAccountsAlertEndsUnlessProbesFail(t *testing.T) {
+	t.Parallel()
+	for want, outage := range map[bool]step{false: responses(10, policy.Failed), true: all(responses(10, policy.Lost), probe(false))} {
+		b := &breaker{now: epoch}
+		outage(b)
+		require.True(t, b.InOutage(epoch.Add(30*time.Second)))
+		require.Equal(t, want, b.InOutage(epoch.Add(time.Hour)))
 	}
 }

@@ -87,9 +87,9 @@ func (a *Account) tripCause(now time.Time) string {
 // Tripped reports whether the breaker allows only trials.
 func (a *Account) Tripped(now time.Time) bool { return a.tripCause(now) != "" }
 
-// InOutage is the signal for alerts. It stays true during trials, and ends if probes succeed but no order takes the trial.
+// InOutage is the signal for alerts. It stays true during trials, and ends if no order takes the trial and no probe fails.
 func (a *Account) InOutage(now time.Time) bool {
-	return a.Tripped(now) && !a.SkipBackoff && (!a.LeftInDoubt || a.ProbeFailed || now.Sub(a.nextTrial(now)) < time.Minute)
+	return a.Tripped(now) && !a.SkipBackoff && (a.ProbeFailed || now.Sub(a.nextTrial(now)) < time.Minute)
 }
 
 // Verdict is what an attempt's response says about the carrier.
@@ -132,8 +132,11 @@ func (a *Account) Observe(v Verdict, n int, now time.Time) {
 }
 
 func (a *Account) observeFailures(v Verdict, n int, now time.Time) {
-	relapse := a.Draining && now.Sub(a.TrialAt) < maxBackoff
-	if a.Failures == 0 && !a.Tripped(now) && !relapse {
+	switch worked := max(0, now.Sub(a.TrialAt)); {
+	case a.Failures > 0 || a.Tripped(now):
+	case a.Draining && worked < maxBackoff: // The outage continues, without the time in which the account has worked.
+		a.FirstFailure, a.TrialAt = a.FirstFailure.Add(worked), now
+	default:
 		a.FirstFailure, a.LeftInDoubt, a.Probes = now, false, Probes{}
 	}
 	a.Failures, a.LastFailure, a.LeftInDoubt, a.SkipBackoff = a.Failures+n, now, a.LeftInDoubt || v != Failed, false
