@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -194,8 +195,9 @@ func TestAReleasedOrderIsNotSentOnceItsAccountIsDown(t *testing.T) {
 
 func TestABusyBlindAccountReplacesOnlyItsSales(t *testing.T) {
 	t.Parallel()
-	now := time.Now()
-	b := setup(t, blind, func(c *Config) { c.Now = func() time.Time { return now } })
+	var now atomic.Pointer[time.Time]
+	now.Store(new(time.Now()))
+	b := setup(t, blind, func(c *Config) { c.Now = func() time.Time { return *now.Load() } })
 	b.warm()
 	uncounted := func() bool {
 		permit, err := b.box.dispatcher.Unmetered(t.Context(), dispatch.Account{Name: "sim"}, policy.Purchase)
@@ -206,7 +208,7 @@ func TestABusyBlindAccountReplacesOnlyItsSales(t *testing.T) {
 	b.attempted()
 	require.Equal(t, []bool{true, false}, []bool{uncounted(), uncounted()})
 	b.attempted()
-	now = now.Add(2 * time.Second)
+	now.Store(new(now.Load().Add(2 * time.Second)))
 	require.False(t, uncounted())
 }
 
