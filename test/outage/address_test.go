@@ -5,7 +5,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
 
 	"waybill/outbox"
 	"waybill/test/testdb"
@@ -96,16 +96,13 @@ func (a addresses) run(t *testing.T) {
 	t.Logf("rejected=%d failed=%d reviews=%d waiting=%d slowest_sale=%s slowest_rejection=%s",
 		w.count(outbox.Rejected), w.count(outbox.Failed), len(w.reviews), w.waiting, sale, rejection)
 	w.checkLedgers()
-	assert.Empty(t, w.reviews, "reviews")
-	assert.LessOrEqual(t, sale, promptly, "slowest sale")
-	assert.LessOrEqual(t, rejection, a.within, "slowest rejection")
+	require.Empty(t, w.reviews, "reviews")
+	require.LessOrEqual(t, sale, promptly, "slowest sale")
+	require.LessOrEqual(t, rejection, a.within, "slowest rejection")
 	statuses := map[string]int{good: http.StatusCreated, a.street: http.StatusUnprocessableEntity}
 	for _, s := range w.orders {
-		w.gateway.active.Go(func() {
-			replay, err := w.box.Accept(t.Context(), s)
-			assert.NoError(t, err)
-			assert.Equal(t, statuses[s.Shipment.ShipTo.Street1], replay.Status, "order %s", s.Key)
-		})
+		replay, err := w.box.Accept(t.Context(), s)
+		require.NoError(t, err)
+		require.Equal(t, statuses[s.Shipment.ShipTo.Street1], replay.Status, "order %s", s.Key)
 	}
-	w.gateway.active.Wait()
 }

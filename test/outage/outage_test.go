@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
@@ -182,16 +181,16 @@ func (o outage) run(t *testing.T) {
 	rejected, failed, reviews := w.count(outbox.Rejected), w.count(outbox.Failed), len(w.reviews)
 	t.Logf("rejected=%d failed=%d reviews=%d waiting=%d resumed=%s", rejected, failed, reviews, w.waiting, resumed)
 	w.checkLedgers()
-	assert.Zero(t, rejected, "rejected orders")
-	assert.Zero(t, failed, "failed orders")
-	assert.Zero(t, w.waiting, "orders that still wait 15 minutes after the repair")
-	assert.True(t, inTime || o.traffic.alternative, "sales must resume within %s", o.resumeLimit())
+	require.Zero(t, rejected, "rejected orders")
+	require.Zero(t, failed, "failed orders")
+	require.Zero(t, w.waiting, "orders that still wait 15 minutes after the repair")
+	require.True(t, inTime || o.traffic.alternative, "sales must resume within %s", o.resumeLimit())
 	switch {
 	case o.account.mode != simserver.Blind:
-		assert.Zero(t, reviews, "reviews")
+		require.Zero(t, reviews, "reviews")
 	case o.traffic.alternative:
 		const doubtBudget = 10
 		hours := (o.minutes + 59) / 60
-		assert.LessOrEqual(t, reviews, inFlight+doubtBudget*hours, "reviews")
+		require.LessOrEqual(t, reviews, inFlight+doubtBudget*hours, "reviews")
 	}
 }

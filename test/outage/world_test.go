@@ -14,7 +14,6 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/rivertype"
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/zap"
 
@@ -88,6 +87,15 @@ func shipment(a account, street string) carrier.Shipment {
 	return s
 }
 
+// start runs a task in the background. The clock stands still until the task ends or has a purchase in flight.
+func (w *world) start(task func() error) {
+	w.gateway.active.Go(func() {
+		if err := task(); err != nil {
+			w.t.Error(err)
+		}
+	})
+}
+
 // order submits n orders at once.
 func (w *world) order(n int, street string) {
 	for range n {
@@ -102,9 +110,9 @@ func (w *world) order(n int, street string) {
 			s.Fallbacks = &outbox.Fallbacks{Choices: []outbox.Choice{{Carrier: spare.name, Shipment: shipment(spare, street)}}}
 		}
 		w.orders = append(w.orders, s)
-		w.gateway.active.Go(func() {
+		w.start(func() error {
 			_, err := w.box.Accept(w.t.Context(), s)
-			assert.NoError(w.t, err)
+			return err
 		})
 	}
 	w.gateway.active.Wait()
@@ -154,12 +162,11 @@ func (w *world) startJobs() int {
 	jobs, err := pgx.CollectRows(rows, pgx.RowToAddrOfStructByNameLax[rivertype.JobRow])
 	require.NoError(w.t, err)
 	for _, job := range jobs {
-		w.gateway.active.Go(func() {
+		w.start(func() error {
 			if job.Kind == (outbox.BuyLabel{}).Kind() {
-				assert.NoError(w.t, work(w, w.buyer, job))
-			} else {
-				assert.NoError(w.t, work(w, w.searcher, job))
+				return work(w, w.buyer, job)
 			}
+			return work(w, w.searcher, job)
 		})
 	}
 	w.gateway.active.Wait()
@@ -195,6 +202,6 @@ func (w *world) checkLedgers() {
 	for _, e := range append(w.gateway.sim.Entries(), w.spare.Entries()...) {
 		charged = append(charged, e.TrackingNo)
 	}
-	assert.ElementsMatch(w.t, testdb.Column[string](w.t, w.db, `SELECT tracking_no FROM labels`), charged)
-	assert.Len(w.t, charged, w.count(outbox.Purchased))
+	require.ElementsMatch(w.t, testdb.Column[string](w.t, w.db, `SELECT tracking_no FROM labels`), charged)
+	require.Len(w.t, charged, w.count(outbox.Purchased))
 }
