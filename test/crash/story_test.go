@@ -206,7 +206,10 @@ func (s *story) play() {
 	s.purge()
 	s.afterwards(a.IntentID)
 	s.void()
-	for range 3 { // Bells that ring for nothing, and one that died over it.
+	// Run the jobs that have nothing left to do. The search after a verdict goes on for a day, so its job can be broken in the
+	// third pass and then needs another.
+	const searching = `SELECT count(*) FROM river_job WHERE kind = 'search_label' AND state NOT IN ('completed', 'cancelled', 'discarded')`
+	for pass := 0; pass < 3 || pass < 5 && s.count(searching) > 0; pass++ {
 		s.rescue()
 		for s.round() {
 			s.require().LessOrEqual(s.started, 30)
