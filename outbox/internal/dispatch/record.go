@@ -12,6 +12,12 @@ import (
 // recentSale is how long a sale shows that its account works.
 const recentSale = time.Minute
 
+// storedMemory is the JSON object in dispatch_accounts.memory.
+type storedMemory struct {
+	policy.Memory
+	record
+}
+
 // record is stored beside the policy's memory. The previous release drops most of it, so every field may be missing.
 type record struct {
 	// Sample is the latest order that the carrier has sold or may have sold. Probes quote its shipment.

@@ -36,9 +36,9 @@ func (s *state) local(t time.Time) time.Time { return s.readAt.Add(t.Sub(s.now))
 
 // queueLoad reads the accounts into states.
 func (d *Dispatcher) queueLoad(batch *pgx.Batch, accounts []Account, states map[string]*state) {
-	const memorySQL = "coalesce((SELECT memory FROM dispatch_accounts WHERE carrier = c.name), '{}')"
 	var n int
 	var s state
+	var memory storedMemory
 	selected := columns.List{
 		columns.Read("c.n", &n),
 		columns.Read("a.paused_by IS NOT NULL", &s.Paused),
@@ -59,8 +59,7 @@ func (d *Dispatcher) queueLoad(batch *pgx.Batch, accounts []Account, states map[
 					ORDER BY t.class, t.caller_id, t.since LIMIT 1
 				)
 			)`, &s.Waiting),
-		columns.Read(memorySQL, &s.Memory),
-		columns.Read(memorySQL, &s.record),
+		columns.Read("coalesce((SELECT memory FROM dispatch_accounts WHERE carrier = c.name), '{}')", &memory),
 		columns.Read("clock_timestamp()", &s.now),
 	}
 	batch.Queue(`
@@ -72,6 +71,7 @@ func (d *Dispatcher) queueLoad(batch *pgx.Batch, accounts []Account, states map[
 	).Query(func(rows pgx.Rows) error {
 		return selected.ForEach(rows, func() error {
 			s.readAt = d.cfg.Now()
+			s.Memory, s.record = memory.Memory, memory.record
 			s.config = accounts[n-1]
 			s.DoubtBudget, s.Resolves, s.Configuration = s.config.DoubtBudget, s.config.Resolves, s.config.Configuration
 			s.QuietPeriod = s.config.QuietPeriod
@@ -79,7 +79,7 @@ func (d *Dispatcher) queueLoad(batch *pgx.Batch, accounts []Account, states map[
 				RequestsPerMinute: s.config.RequestsPerMinute, PurchasesPerSecond: s.config.RatePerSecond * float64(d.workers.Load()),
 			}
 			states[s.config.Name] = new(s)
-			s = state{} // The next account must not share the maps and slices in Memory.
+			s, memory = state{}, storedMemory{} // The next account must not share the maps and slices in Memory.
 			return nil
 		})
 	})
@@ -100,10 +100,10 @@ func (s *state) queueSave(batch *pgx.Batch, describe bool) {
 	}
 	batch.Queue(`
 		UPDATE dispatch_accounts
-		SET memory = $2::jsonb || $7::jsonb, down = CASE WHEN $4 THEN $3 ELSE down END,
+		SET memory = $2, down = CASE WHEN $4 THEN $3 ELSE down END,
 			bottleneck = CASE WHEN $4 THEN coalesce($5, bottleneck) ELSE bottleneck END,
 			pace_seconds = CASE WHEN $4 THEN $6 ELSE pace_seconds END
-		WHERE carrier = $1`, s.config.Name, s.Memory, s.Described.InOutage, describe, bottleneck, s.Interval().Seconds(), s.record)
+		WHERE carrier = $1`, s.config.Name, storedMemory{s.Memory, s.record}, s.Described.InOutage, describe, bottleneck, s.Interval().Seconds())
 	if s.RequestsPerMinute > 0 && !s.LastRequest.IsZero() {
 		batch.Queue(`
 			INSERT INTO carrier_request_slots AS s (carrier, last_at) VALUES ($1, $2)
