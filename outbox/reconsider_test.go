@@ -87,6 +87,18 @@ func TestAnEarlierReleasesReviewOfAnUnsoldOrderEnds(t *testing.T) {
 	require.Equal(t, 1, b.carrier.callCount())
 }
 
+func TestAnEarlierReleasesReviewStaysIfAResponseShowedASale(t *testing.T) {
+	t.Parallel()
+	for _, evidence := range []string{`reason = 'sold_before'`, `tracking_no = 'T1'`, `carrier_label_id = 'L1'`} {
+		b := setup(t, byLookup, func(c *Config) { c.Policy.MaxChargeableCalls = 1 })
+		_, id := b.accepted()
+		b.carrier.will(reply{answer: unreadable()})
+		b.workOn(id, 10)
+		b.exec(`UPDATE label_intents SET unreadable = false; UPDATE carrier_calls SET ` + evidence + ` WHERE kind = 'buy'`)
+		require.Zero(t, b.reconsider(), evidence)
+	}
+}
+
 func TestReviewEndsWhenALimitLifts(t *testing.T) {
 	t.Parallel()
 	b := setup(t, byLookup, func(c *Config) { c.Policy.MaxChargeableCalls = 1 })

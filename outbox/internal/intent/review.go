@@ -17,6 +17,9 @@ import (
 //
 // It leaves out those that were tried recently, so that an intent cannot go back and forth between a job and manual
 // review. The interval is 10% of the intent's age, and at least five minutes.
+//
+// It also leaves out an intent without calls left if an earlier release saw a sale but did not set unreadable, because a job
+// would end that intent as unsold.
 const inReview = `
 	SELECT i.intent_id, latest.reason
 	FROM label_intents AS i
@@ -26,6 +29,14 @@ const inReview = `
 		ORDER BY c.call_id + 0 DESC LIMIT 1
 	) AS latest
 	WHERE i.settled_by = 'person' AND i.carrier = $1 AND latest.reason = ANY ($2)
+		AND NOT (
+			latest.reason IN ('` + string(machine.ChargeableCallsSpent) + `', '` + string(machine.AttemptsSpent) + `') AND NOT i.unreadable
+			AND EXISTS (
+				SELECT FROM carrier_calls AS c
+				WHERE c.intent_id = i.intent_id AND c.kind = 'buy'
+					AND (c.reason = '` + string(machine.SoldBefore) + `' OR c.tracking_no <> '' OR c.carrier_label_id <> '')
+			)
+		)
 		AND NOT EXISTS (SELECT FROM intent_searches AS s WHERE s.intent_id = i.intent_id AND s.calls = i.calls AND s.next_at IS NOT NULL)
 		AND NOT EXISTS (
 			SELECT FROM carrier_calls AS c

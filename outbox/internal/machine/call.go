@@ -42,6 +42,7 @@ func ConcludeCall(before Progress, res carrier.Result, caps carrier.Capabilities
 		c = concludeUnknown(before, res, caps, policy)
 	}
 	c.Renew = res.Renew && res.Outcome == carrier.NotBought
+	// A response that showed a label must keep empty lookups from ending the order as unsold.
 	c.Streak, c.Unreadable = streak, unreadable || res.Label != nil && caps.Lookup != nil
 	c.Evidence = []Evidence{{
 		Kind: "buy", Outcome: string(res.Outcome), Reason: c.Reason,
