@@ -179,7 +179,7 @@ func (r *router) askForStep(a *applicant, trial bool) routed {
 		} else if open && lookup != nil {
 			a.wakeBy(a.Progress.Now.Add(reconsiderInOutage))
 		} else if lastCall {
-			// A round would wake the order for every trial at its other choices, so it watches those itself.
+			// A round would wake the order for every trial at its other choices, so the order checks those choices on a timer.
 			t.Need, t.Route, trial = policy.LastCall, nil, false
 			if a.Progress.HasFallback {
 				a.wakeBy(a.Progress.Now.Add(reconsiderEvery))
