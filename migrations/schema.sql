@@ -2130,28 +2130,31 @@ $function$;
 
 CREATE OR REPLACE FUNCTION public.overlapping_intent(caller text, order_number bigint, order_name text, shop_name text, first_parcel bigint, parcels integer, version integer)
  RETURNS uuid
- LANGUAGE sql
+ LANGUAGE plpgsql
  STABLE
 AS $function$
-    SELECT o.intent_id FROM all_intents AS o
-    WHERE (o.order_id = order_number OR o.order_text = order_name AND o.shop = shop_name)
-        -- A shipment has at most 40 pieces.
-        AND o.parcel_no > first_parcel - 40 AND o.parcel_no < first_parcel + parcels AND o.parcel_no::bigint + o.pieces > first_parcel
-        AND (o.parcel_no <> first_parcel OR o.pieces > parcels AND o.label_version < version)
-        AND NOT (
-            o.label_version < version AND o.caller_id = caller AND (o.finished OR EXISTS (
-                SELECT FROM label_intents AS i
-                WHERE i.intent_id = o.intent_id AND i.cancelled_by IS NOT NULL AND i.recovery_id IS NULL
-                    AND NOT EXISTS (SELECT FROM recoveries AS r WHERE i.created_at < coalesce(r.ended_at, 'infinity'))
-                OFFSET 0
-            ))
-            AND NOT EXISTS (SELECT FROM all_labels AS l WHERE l.intent_id = o.intent_id AND l.discarded IS NULL AND l.voided_at IS NULL OFFSET 0)
-        )
-        AND o.end_reason IS DISTINCT FROM 'superseded'
-        AND NOT (o.label_version > version AND o.caller_id = caller AND EXISTS (SELECT FROM recoveries WHERE ended_at IS NULL))
-    ORDER BY o.label_version DESC, o.parcel_no
-    LIMIT 1
-$function$;
+BEGIN
+    RETURN (
+        SELECT o.intent_id FROM all_intents AS o
+        WHERE (o.order_id = order_number OR o.order_text = order_name AND o.shop = shop_name)
+            -- A shipment has at most 40 pieces.
+            AND o.parcel_no > first_parcel - 40 AND o.parcel_no < first_parcel + parcels AND o.parcel_no::bigint + o.pieces > first_parcel
+            AND (o.parcel_no <> first_parcel OR o.pieces > parcels AND o.label_version < version)
+            AND NOT (
+                o.label_version < version AND o.caller_id = caller AND (o.finished OR EXISTS (
+                    SELECT FROM label_intents AS i
+                    WHERE i.intent_id = o.intent_id AND i.cancelled_by IS NOT NULL AND i.recovery_id IS NULL
+                        AND NOT EXISTS (SELECT FROM recoveries AS r WHERE i.created_at < coalesce(r.ended_at, 'infinity'))
+                    OFFSET 0
+                ))
+                AND NOT EXISTS (SELECT FROM all_labels AS l WHERE l.intent_id = o.intent_id AND l.discarded IS NULL AND l.voided_at IS NULL OFFSET 0)
+            )
+            AND o.end_reason IS DISTINCT FROM 'superseded'
+            AND NOT (o.label_version > version AND o.caller_id = caller AND EXISTS (SELECT FROM recoveries WHERE ended_at IS NULL))
+        ORDER BY o.label_version DESC, o.parcel_no
+        LIMIT 1
+    );
+END $function$;
 
 CREATE OR REPLACE FUNCTION public.parcel_lock(order_number bigint, order_name text)
  RETURNS integer

@@ -10,7 +10,6 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"waybill/internal/operations/archive"
-	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/intent"
 	"waybill/outbox/internal/txn"
 )
@@ -27,14 +26,7 @@ func archivedStatus(id uuid.UUID) *status {
 
 // readArchived fills in the results that are archived intents. A key takes precedence over a parcel.
 func readArchived(ctx context.Context, tx pgx.Tx, queries []statusQuery, found []*status) error {
-	t := columns.Unnest(queries,
-		columns.Of("caller_id", "text", func(q *statusQuery) string { return q.key.Caller }),
-		columns.Of("idem_key", "text", func(q *statusQuery) string { return q.key.Name }),
-		columns.Of("order_id", "bigint", func(q *statusQuery) *int64 { return columns.NullIfZero(q.parcel.OrderID) }),
-		columns.Of("order_text", "text", func(q *statusQuery) *string { return columns.NullIfZero(q.parcel.OrderText) }),
-		columns.Of("shop", "text", func(q *statusQuery) string { return q.parcel.Shop }),
-		columns.Of("parcel_no", "integer", func(q *statusQuery) int32 { return q.parcel.ParcelNo }),
-		columns.Of("label_version", "integer", func(q *statusQuery) int32 { return q.parcel.LabelVersion }))
+	t := queryTable(queries)
 	rows, _ := tx.Query(ctx, `
 		SELECT t.n, a.intent_id, a.by_key FROM `+t.NumberedAs("t")+`
 		CROSS JOIN LATERAL (SELECT * FROM archived_duplicates(caller_id, idem_key, order_id, order_text, shop, parcel_no, label_version) OFFSET 0) AS a`,
@@ -68,13 +60,14 @@ func (s *Service) readFromArchive(ctx context.Context, m archivedMatch, sub Subm
 	if err != nil {
 		return Answer{}, txn.ReadError("label intent", err)
 	}
-	existing, err := readStatus(ctx, view, m.intentID)
+	found, err := readByID(ctx, view, m.intentID)
 	switch {
 	case err != nil:
 		return Answer{}, txn.ReadError("label intent", err)
-	case existing == nil:
+	case found[0] == nil:
 		return Answer{}, fmt.Errorf("%w: label intent %s is not in its archive file", txn.ErrBroken, m.intentID)
 	}
+	existing := found[0]
 	existing.byParcel, existing.overlaps = m.byParcel, m.overlaps
 	return existing.answer(sub)
 }

@@ -26,6 +26,18 @@ type statusQuery struct {
 	pieces int
 }
 
+func queryTable(queries []statusQuery) *columns.Table {
+	return columns.Unnest(queries,
+		columns.Of("caller_id", "text", func(q *statusQuery) string { return q.key.Caller }),
+		columns.Of("idem_key", "text", func(q *statusQuery) string { return q.key.Name }),
+		columns.Of("order_id", "bigint", func(q *statusQuery) *int64 { return columns.NullIfZero(q.parcel.OrderID) }),
+		columns.Of("order_text", "text", func(q *statusQuery) *string { return columns.NullIfZero(q.parcel.OrderText) }),
+		columns.Of("shop", "text", func(q *statusQuery) string { return q.parcel.Shop }),
+		columns.Of("parcel_no", "integer", func(q *statusQuery) int32 { return q.parcel.ParcelNo }),
+		columns.Of("pieces", "integer", func(q *statusQuery) int { return q.pieces }),
+		columns.Of("label_version", "integer", func(q *statusQuery) int32 { return q.parcel.LabelVersion }))
+}
+
 // status is the stored intent that a query has found.
 type status struct {
 	intent.Ending
@@ -147,37 +159,46 @@ func readByParcel(ctx context.Context, tx pgx.Tx, queries []statusQuery, found [
 	return nil
 }
 
-// readOverlapping fills in the results that are still nil with an intent that shares one of the order's parcels.
+// readOverlapping fills in the results that are still nil with an intent that shares one of the order's parcels. It takes
+// two round trips for any number of orders, because the batch holds its parcels' locks meanwhile.
 func readOverlapping(ctx context.Context, tx pgx.Tx, queries []statusQuery, found []*status) error {
+	var positions []int
+	var unmatched []statusQuery
 	for i, q := range queries {
-		if found[i] != nil || q.pieces == 0 {
-			continue
+		if found[i] == nil && q.pieces > 0 {
+			positions, unmatched = append(positions, i), append(unmatched, q)
 		}
-		p := q.parcel
-		var id uuid.NullUUID
-		if err := tx.QueryRow(ctx, `SELECT overlapping_intent($1, $2, $3, $4, $5, $6, $7)`, q.key.Caller,
-			columns.NullIfZero(p.OrderID), columns.NullIfZero(p.OrderText), p.Shop, p.ParcelNo, q.pieces, p.LabelVersion).Scan(&id); err != nil {
-			return fmt.Errorf("looking for the shipment that has a parcel: %w", err)
+	}
+	if len(unmatched) == 0 {
+		return nil
+	}
+	t := queryTable(unmatched)
+	rows, _ := tx.Query(ctx, `
+		SELECT coalesce(overlapping_intent(caller_id, order_id, order_text, shop, parcel_no, pieces, label_version), `+query.NilUUID+`)
+		FROM `+t.NumberedAs("t")+` ORDER BY t.n`, t.Args()...)
+	ids, err := pgx.CollectRows(rows, pgx.RowTo[uuid.UUID])
+	if err != nil {
+		return fmt.Errorf("looking for the shipments that have %d parcels: %w", len(unmatched), err)
+	}
+	statuses, err := readByID(ctx, tx, ids...)
+	if err != nil {
+		return err
+	}
+	for n, i := range positions {
+		if ids[n] != uuid.Nil {
+			found[i] = cmp.Or(statuses[n], archivedStatus(ids[n]))
+			found[i].byParcel, found[i].overlaps = true, true
 		}
-		if !id.Valid {
-			continue
-		}
-		s, err := readStatus(ctx, tx, id.UUID)
-		if err != nil {
-			return err
-		}
-		found[i] = cmp.Or(s, archivedStatus(id.UUID))
-		found[i].byParcel, found[i].overlaps = true, true
 	}
 	return nil
 }
 
-// readStatus returns the intent with an id, or nil if db does not have it.
-func readStatus(ctx context.Context, db archive.Querier, id uuid.UUID) (*status, error) {
-	found := make([]*status, 1)
-	rows, _ := db.Query(ctx, statusByID, []uuid.UUID{id})
+// readByID returns the intent with each id, or nil where db does not have it.
+func readByID(ctx context.Context, db archive.Querier, ids ...uuid.UUID) ([]*status, error) {
+	found := make([]*status, len(ids))
+	rows, _ := db.Query(ctx, statusByID, ids)
 	if err := scanStatuses(rows, found, false); err != nil {
-		return nil, fmt.Errorf("reading label intent %s: %w", id, err)
+		return nil, fmt.Errorf("reading %d label intents: %w", len(ids), err)
 	}
-	return found[0], nil
+	return found, nil
 }
