@@ -97,6 +97,20 @@ func TestAProbeEndsTheBackoff(t *testing.T) {
 	require.Equal(t, []uuid.UUID{packer}, b.released())
 }
 
+func TestAProbeQuotesASaleRatherThanTheFailingOrder(t *testing.T) {
+	t.Parallel()
+	b := setup(t, blind)
+	c := &probed{fakeCarrier: b.carrier}
+	b.use(map[string]Account{"sim": {Carrier: c, Timeout: time.Second}})
+	sold := submission()
+	sold.Shipment.WeightG++
+	require.NoError(t, b.work(b.accept(sold).IntentID))
+	b.exhaustDoubt()
+	b.parked()
+	require.Empty(t, slices.Concat(b.released(), b.released()))
+	require.Equal(t, sold.Shipment.WeightG, c.quoted[0].WeightG)
+}
+
 func TestAnOrdersLastCallIsNotSpentOnATrial(t *testing.T) {
 	t.Parallel()
 	for name, otherOrderComes := range map[string]bool{"AnotherOrderTestsTheAccount": true, "NoOtherOrderComes": false} {

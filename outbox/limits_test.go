@@ -125,6 +125,34 @@ func TestRepeatedRefusalEndsTheIntent(t *testing.T) {
 	require.Contains(t, b.requireEnded(s, EndRefused), "Invalid phone number.")
 }
 
+func TestASaleDuringAPartialOutageRejectsNoOrder(t *testing.T) {
+	t.Parallel()
+	b := setup(t, carrier.Capabilities{Lookup: unhurried})
+	for range 4 {
+		_, other := b.accepted()
+		b.carrier.will(reply{answer: carrier.Result{Outcome: carrier.NotBought}})
+		requireRetry(t, b.work(other))
+	}
+	s, id := b.accepted()
+	refuse := func() {
+		b.carrier.will(reply{answer: carrier.Result{Outcome: carrier.NotBought, AboutOrder: true, Message: "No rates."}})
+		b.exec(`UPDATE label_intents SET not_before = NULL`)
+		_ = b.work(id)
+	}
+	refuse()
+	b.attempted()
+	refuse()
+	refuse()
+	require.Equal(t, Pending, b.row(id).State)
+
+	for range 5 {
+		b.attempted()
+	}
+	refuse()
+	refuse()
+	b.requireEnded(s, EndRefused)
+}
+
 func TestUnknownPriceAndTestModeAreShown(t *testing.T) {
 	t.Parallel()
 	b := setup(t, blind)

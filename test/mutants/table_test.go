@@ -808,6 +808,18 @@ var table = []mutant{
 		"the orders that test an account would fail",
 	},
 	{
+		"a partial outage rejects orders", "outbox/internal/purchase/blame.go",
+		one(` && a.pass.Permit.Degraded`, ` && false`),
+		"./outbox", "TestASaleDuringAPartialOutageRejectsNoOrder",
+		"one lucky sale would blame a valid order",
+	},
+	{
+		"a partial outage uses last calls", "outbox/internal/dispatch/policy/account.go",
+		one(`trialsOnly == "" && a.Degraded(now)`, `false`),
+		"./test/outage", "TestOutageAtEveryAccount/usps_most-purchases-503_20m_steady",
+		"valid orders would fail",
+	},
+	{
 		"an earlier sale rules out an outage", "outbox/internal/dispatch/record.go",
 		one(`a.SaleBegan.After(since) && `, ``),
 		"./outbox", "TestRepeatedRefusalEndsTheIntent",

@@ -29,6 +29,9 @@ const (
 	purchasesFail   failure = "purchases-503"
 	purchasesSlowly failure = "purchases-slow-500"
 	purchasesHang   failure = "purchases-hang"
+
+	// mostPurchasesFail lets every fourth purchase through.
+	mostPurchasesFail failure = "most-purchases-503"
 )
 
 var simulatorFaults = map[failure]simserver.Faults{
@@ -57,6 +60,7 @@ type gateway struct {
 	mu       sync.Mutex
 	failure  failure
 	inFlight []call
+	ended    int
 }
 
 type call struct {
@@ -85,7 +89,7 @@ func (g *gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		f = g.delay()
 	}
 	switch f {
-	case purchasesFail:
+	case purchasesFail, mostPurchasesFail:
 		http.Error(w, "Service Unavailable", http.StatusServiceUnavailable)
 	case purchasesHang, refused:
 		panic(http.ErrAbortHandler)
@@ -109,6 +113,9 @@ func (g *gateway) delay() failure {
 	}
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	if g.ended++; g.failure == mostPurchasesFail && g.ended%4 == 0 {
+		return ""
+	}
 	return g.failure
 }
 

@@ -25,6 +25,7 @@ type traffic struct {
 var (
 	quiet         = traffic{name: "quiet", sold: 1, wave: 3, spread: 1}
 	busy          = traffic{name: "busy", sold: 30, inFlight: 8, wave: 15, spread: 6}
+	steady        = traffic{name: "steady", sold: 1, wave: 3, spread: 80}
 	quietFailover = traffic{name: "quiet-failover", sold: 1, wave: 3, spread: 30, alternative: true}
 	busyFailover  = traffic{name: "busy-failover", sold: 60, inFlight: 8, wave: 30, spread: 24, alternative: true}
 
@@ -68,6 +69,7 @@ func TestOutageAtEveryAccount(t *testing.T) {
 		{atShipEngine, refused, 20, busy},
 		{atShipEngine, upstream, 20, quiet},
 		{atShipEngine, unexplained, 20, busy},
+		{atShipEngine, mostPurchasesFail, 20, steady},
 
 		{atEasyship, allRoutes, 120, quiet},
 		{atEasyship, purchasesFail, 1, busy},
@@ -79,6 +81,7 @@ func TestOutageAtEveryAccount(t *testing.T) {
 		{atUSPS, purchasesFail, 20, quiet},
 		{atUSPS, refused, 20, busy},
 		{atUSPS, upstream, 1, quiet},
+		{atUSPS, mostPurchasesFail, 20, steady},
 
 		{atSim, allRoutes, 20, busy},
 		{atSim, purchasesFail, 1, quiet},
@@ -169,7 +172,7 @@ func (o outage) run(t *testing.T) {
 	inFlight := o.play(w)
 	repaired := w.now()
 	sales := func() []simserver.Entry { return w.gateway.sim.Entries()[o.traffic.sold:] }
-	require.Empty(t, sales(), "the outage must stop all sales")
+	require.Equal(t, o.failure == mostPurchasesFail, len(sales()) > 0, "only a partial outage has sales")
 	w.run(o.resumeLimit(), time.Second, func() bool { return w.finished() || len(sales()) > 0 })
 	w.run(15*time.Minute, 5*time.Second, w.finished)
 

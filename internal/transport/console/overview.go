@@ -40,6 +40,9 @@ func (a account) Condition() string {
 	return string(a.State)
 }
 
+// Recovering reports whether the account takes a trial purchase now, or already sells again.
+func (a account) Recovering() bool { return a.Condition() == "carrier_recovering" }
+
 // Actions lists what an operator can do. Resuming clears a pause, a fault or an outage, but not the spend limit.
 func (a account) Actions() (actions []string) {
 	if a.State != outbox.AccountActive && a.State != outbox.AccountSpendLimit || a.Health.State != "" {
@@ -107,7 +110,7 @@ func (c *Console) showOverview(r *request) error {
 			a.Risk = risks[j]
 			risky = append(risky, *a)
 		}
-		if a.State != outbox.AccountActive || a.Down {
+		if a.State != outbox.AccountActive || a.Down && (a.Pending > 0 || !a.Recovering()) {
 			stopped = append(stopped, *a)
 		} else if a.Oldest != nil && c.Now().Sub(*a.Oldest) > maxWait {
 			delayed = append(delayed, *a)

@@ -26,6 +26,9 @@ type Permit struct {
 	// InOutage is true if the purchase is a trial at an account that fails for other orders.
 	InOutage bool
 
+	// Degraded is [policy.Account.Degraded] at the time of the grant.
+	Degraded bool
+
 	d          *Dispatcher
 	granted    time.Time
 	account    Account

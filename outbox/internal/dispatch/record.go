@@ -9,8 +9,13 @@ import (
 	"waybill/outbox/internal/dispatch/policy"
 )
 
-// recentSale is how long a sale shows that its account works.
-const recentSale = time.Minute
+const (
+	// recentSale is how long a sale shows that its account works.
+	recentSale = time.Minute
+
+	// sampleLife is how long a sold order is preferred as the sample. An older one may have been erased or archived.
+	sampleLife = 24 * time.Hour
+)
 
 // storedMemory is the JSON object in dispatch_accounts.memory.
 type storedMemory struct {
@@ -20,7 +25,8 @@ type storedMemory struct {
 
 // record is stored beside the policy's memory. The previous release drops most of it, so every field may be missing.
 type record struct {
-	// Sample is the latest order that the carrier has sold or may have sold. Probes quote its shipment.
+	// Sample is the order whose shipment probes quote. It is the latest sale or, without one, the latest unknown outcome.
+	// The latter may have caused its own failure, so that its quotes fail at a healthy carrier.
 	Sample [16]byte `json:"last_unknown,omitzero"`
 
 	// SaleBegan is when the attempt of the latest sale began.

@@ -52,7 +52,7 @@ func (p *Permit) Done(ctx context.Context, r Report) {
 	}
 	err := d.observe(ctx, p.account, func(s *Session, a *state) {
 		switch {
-		case r.Result.Outcome == carrier.Unknown:
+		case r.Result.Outcome == carrier.Unknown && a.now.Sub(a.SaleBegan) > sampleLife:
 			a.Sample = r.IntentID
 		case r.WorksForOthers:
 			a.Unclear = 0

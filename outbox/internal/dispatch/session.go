@@ -146,6 +146,7 @@ func (s *Session) Take(account string, t Ticket) *Permit {
 	a := s.accounts[account]
 	permit := &Permit{d: s.d, account: a.config, Purchase: t.Need.Buys(), key: t.Key, holder: t.Holder, priceClass: t.PriceClass}
 	permit.granted, permit.InOutage = s.d.cfg.Now(), a.TrialsOnly(t.Need, a.now) == policy.CarrierDown
+	permit.Degraded = a.Degraded(a.now)
 	p, ok := s.released(account, t)
 	grant := policy.Grant{Slot: p.slot}
 	s.Dismiss(t)

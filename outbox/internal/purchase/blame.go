@@ -20,6 +20,9 @@ func (a *Attempt) judge(ctx context.Context, before machine.Progress, res carrie
 	if before.AwaitsBlame(res) {
 		evidence = a.investigate(context.WithoutCancel(ctx), preparation && res.AboutOrder)
 	}
+	if evidence == machine.BlameOrder && a.pass.Permit.Degraded { // A partial outage lets some sales and quotes through.
+		evidence = machine.BlameUnknown
+	}
 	if evidence != machine.BlameUnknown {
 		before.Blame = evidence
 	}

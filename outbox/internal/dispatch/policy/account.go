@@ -115,6 +115,8 @@ func (a *Account) Hold(need Need, now time.Time) Reason {
 		return trialsOnly
 	case now.Before(a.ThrottledUntil):
 		return Throttled
+	case need == LastCall && trialsOnly == "" && a.Degraded(now):
+		return CarrierDown
 	default:
 		return ""
 	}
@@ -145,7 +147,7 @@ func (a *Account) exhausted() bool { return a.SpendLimit > 0 && a.Spent >= a.Spe
 
 // Unlimited reports whether no limit applies to work with this need, apart from a blind account's window.
 func (a *Account) Unlimited(need Need, now time.Time) bool {
-	busy := a.trust(now) >= fullTrust && a.Doubt == 0 && a.TrialsOnly(Retry, now) == ""
+	busy := a.trust(now) >= fullTrust && a.Doubt == 0 && a.TrialsOnly(Retry, now) == "" && !a.Degraded(now)
 	return a.RequestsPerMinute == 0 && a.Hold(need, now) == "" && (!need.Buys() || busy && a.PurchasesPerSecond == 0 && a.SpendLimit == 0)
 }
 
@@ -266,9 +268,4 @@ func Prefer(route []string, class Class, standing func(account string) Standing)
 	return avoided, avoided >= 0
 }
 
-func latest(a, b time.Time) time.Time {
-	if a.Before(b) {
-		return b
-	}
-	return a
-}
+func latest(times ...time.Time) time.Time { return slices.MaxFunc(times, time.Time.Compare) }

@@ -55,6 +55,7 @@ func TestTransitions(t *testing.T) {
 		soldOnce   = all(overBudget, trial(minute, policy.Sold))
 		lastCalls  = all(lookup, losing, waiting(policy.LastCall))
 		recovers   = all(probe(false), after(10*second), probe(true))
+		partial    = all(lookup, responses(3, policy.Lost), responses(1, policy.Sold), waiting(policy.Purchase))
 		unclear    = func(b *breaker) { b.Unclear = 10 }
 	)
 	for _, tt := range []struct {
@@ -73,6 +74,8 @@ func TestTransitions(t *testing.T) {
 		{healthy, "four orders in doubt", healthy, 0, all(), responses(4, policy.NeedsReview)},
 		{healthy, "half of the doubt budget", down, 5 * second, all(), overBudget},
 		{healthy, "two unknown outcomes at a quiet lookup account", down, 12 * second, all(lookup, trial(0, policy.Lost)), trial(2*minute, policy.Lost)},
+		{healthy, "two failures at a lookup account", healthy, 0, lookup, responses(2, policy.Lost)},
+		{healthy, "three of four purchases fail at a lookup account", recovering, 0, all(), partial},
 
 		{down, "the backoff ends", recovering, 0, failing, after(5 * second)},
 		{down, "the backoff ends although probes fail", recovering, 0, all(longOutage, probe(false)), after(270 * second)},
@@ -96,6 +99,8 @@ func TestTransitions(t *testing.T) {
 		{recovering, "sales earn the doubt budget back", healthy, 0, soldOnce, responses(79, policy.Sold)},
 		{recovering, "the outage returns", down, 58500 * time.Millisecond, soldOnce, trial(3*minute, policy.NeedsReview)},
 		{recovering, "a new outage begins", down, 5 * second, soldOnce, trial(10*minute, policy.NeedsReview)},
+		{recovering, "sales outweigh a partial outage", healthy, 0, partial, responses(2, policy.Sold)},
+		{recovering, "a quiet period passes without a failure", healthy, 0, partial, after(2 * minute)},
 		{recovering, "a sale follows unclear refusals", healthy, 0, unclear, responses(1, policy.Sold)},
 	} {
 		t.Run(string(tt.from)+"/"+tt.event, func(t *testing.T) {

@@ -2,6 +2,7 @@ package policy
 
 import (
 	"cmp"
+	"math"
 	"time"
 )
 
@@ -40,6 +41,9 @@ type Breaker struct {
 	Failures    int  `json:"failures"`
 	LeftInDoubt bool `json:"left_in_doubt"`
 
+	// FailureRate is a moving average over about ten purchases. It shows an outage that lets some of them through.
+	FailureRate float64 `json:"failure_rate,omitzero"`
+
 	// The times of the outage's first and latest failure.
 	FirstFailure time.Time `json:"down_at"`
 	LastFailure  time.Time `json:"doubt_at,omitzero"`
@@ -59,8 +63,8 @@ func (a *Account) Health(now time.Time) Health {
 		return Health{Down, cause, a.nextTrial(now).UTC()}
 	case cause != "":
 		return Health{State: Recovering, Cause: cause}
-	case a.Draining:
-		return Health{State: Recovering, Cause: "orders were recently in doubt"}
+	case a.Draining, a.Degraded(now):
+		return Health{State: Recovering, Cause: "purchases have failed recently"}
 	case a.Unclear >= DownAfter:
 		return Health{State: Recovering, Cause: "orders are refused without a clear cause"}
 	default:
@@ -75,10 +79,8 @@ func (a *Account) tripCause(now time.Time) string {
 	switch {
 	case a.doubtRoom() < 1:
 		return "too many orders are in doubt"
-	case a.LeftInDoubt && (a.Failures >= DownAfter || early):
-		return "purchases have unknown outcomes"
-	case a.Failures >= DownAfter:
-		return "purchases fail"
+	case a.Failures >= DownAfter, a.LeftInDoubt && early:
+		return "purchases fail or time out"
 	default:
 		return ""
 	}
@@ -86,6 +88,11 @@ func (a *Account) tripCause(now time.Time) string {
 
 // Tripped reports whether the breaker allows only trials.
 func (a *Account) Tripped(now time.Time) bool { return a.tripCause(now) != "" }
+
+// Degraded reports whether purchases at a lookup account still fail so often that one success rules out no outage.
+func (a *Account) Degraded(now time.Time) bool {
+	return a.FailureRate > 0.2 && now.Sub(a.LastFailure) < a.QuietPeriod
+}
 
 // InOutage is the signal for alerts. It stays true during trials, and ends if no order takes the trial and no probe fails.
 func (a *Account) InOutage(now time.Time) bool {
@@ -119,7 +126,7 @@ func (a *Account) Observe(v Verdict, n int, now time.Time) {
 		if a.doubtRoom() < 1 && a.trialSent() {
 			a.Doubt, a.Draining = a.doubtBudget()/2-1, true
 		}
-		a.Failures, a.Unclear, a.SkipBackoff = 0, 0, false
+		a.Failures, a.Unclear, a.SkipBackoff, a.FailureRate = 0, 0, false, a.FailureRate*math.Pow(0.9, float64(n))
 	case v != Refused:
 		a.observeFailures(v, n, now)
 		return
@@ -140,6 +147,7 @@ func (a *Account) observeFailures(v Verdict, n int, now time.Time) {
 		a.FirstFailure, a.LeftInDoubt, a.Probes = now, false, Probes{}
 	}
 	a.Failures, a.LastFailure, a.LeftInDoubt, a.SkipBackoff = a.Failures+n, now, a.LeftInDoubt || v != Failed, false
+	a.FailureRate = 1 - (1-a.FailureRate)*math.Pow(0.9, float64(n))
 	if v == NeedsReview {
 		a.Doubt += float64(n)
 	}
