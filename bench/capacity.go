@@ -45,6 +45,9 @@ type work struct {
 	rest                      time.Duration // from the last answer to the last label
 	spent                     spending
 	memory                    map[string]int64
+
+	// steady is the number of labels bought per second during the second half of the load.
+	steady float64
 }
 
 // burst sends orders in a closed loop and waits until they are bought.
@@ -114,6 +117,11 @@ func (s *stack) countLabels(w *work, began, answered time.Time) error {
 	if w.rest = last.Sub(answered); w.rest > time.Second {
 		w.drained = float64(later) / w.rest.Seconds()
 	}
+	half, sinceHalf := answered.Sub(began)/2, int64(0)
+	if err := s.db.QueryRow(s.run.ctx, s.books.bought, began, began.Add(half)).Scan(nil, nil, &sinceHalf); err != nil {
+		return fmt.Errorf("counting labels: %w", err)
+	}
+	w.steady = float64(sinceHalf-later) / half.Seconds()
 	return s.checkSales()
 }
 

@@ -1,8 +1,10 @@
 package main
 
 import (
+	"cmp"
 	"fmt"
 	"path/filepath"
+	"time"
 )
 
 // easypostRelease compares a burst through EasyPost with release e30978c4.
@@ -16,10 +18,11 @@ func (r *run) lightRelease() error {
 }
 
 // blindRelease compares a healthy blind account with the previous release, at a steady 400 orders per second. That
-// needs about 400 calls in flight, which is far above the default doubt budget.
+// needs about 400 calls in flight, which is far above the default doubt budget. The account needs about ten
+// seconds to earn that concurrency, so the target applies to the second half of the load.
 func (r *run) blindRelease() error {
 	r.workload.account, r.workload.rate = blindAccount, 400
-	r.settings.Duration *= 3
+	r.settings.Duration *= sized[time.Duration](r, 6, 3)
 	return r.compareWithRelease("--against", r.settings.Against, .9)
 }
 
@@ -30,7 +33,7 @@ func (r *run) compareWithRelease(flag, folder string, atLeast float64) error {
 	}
 	bins := map[string]string{"this": r.settings.Bin, "released": folder}
 	order := turns(r, 2, "this", "released", "released", "this")
-	bought := map[string]float64{}
+	bought, steady := map[string]float64{}, map[string]float64{}
 	for _, build := range order {
 		r.settings.Bin = bins[build]
 		w, err := r.burstOn(filepath.Join(r.report.part, build), r.settings.Duration/2)
@@ -38,11 +41,16 @@ func (r *run) compareWithRelease(flag, folder string, atLeast float64) error {
 			return fmt.Errorf("%s build: %w", build, err)
 		}
 		bought[build] += w.bought / float64(len(order)/2)
+		steady[build] += w.steady / float64(len(order)/2)
+	}
+	if r.workload.rate > 0 {
+		r.report.add(figure{What: "ratio to the released build, including the start", Value: bought["this"] / bought["released"]})
+		bought = steady
 	}
 	r.report.add(
 		figure{What: "bought by this build", Value: bought["this"], Unit: "/s"},
 		figure{What: "bought by the released build", Value: bought["released"], Unit: "/s"},
-		figure{What: "ratio to the released build", Value: bought["this"] / bought["released"], AtLeast: atLeast},
+		figure{What: "ratio to the released build", Value: bought["this"] / cmp.Or(bought["released"], 1), AtLeast: atLeast},
 	)
 	return nil
 }
