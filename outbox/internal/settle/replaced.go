@@ -49,9 +49,14 @@ type Replaced struct {
 func (r Replaced) End(ctx context.Context) error {
 	reading, cancel := context.WithTimeout(ctx, txn.Timeout)
 	defer cancel()
-	rows, _ := r.Txn.DB.Query(reading, selectReplaced+fmt.Sprint(` LIMIT `, replacedBatch))
-	ids, err := pgx.CollectRows(rows, pgx.RowTo[uuid.UUID])
-	if err != nil {
+	var ids []uuid.UUID
+	batch := &pgx.Batch{}
+	batch.Queue(txn.ReadsByKey) // Without statistics, the planner would scan all intents, once a second.
+	batch.Queue(selectReplaced + fmt.Sprint(` LIMIT `, replacedBatch)).Query(func(rows pgx.Rows) (err error) {
+		ids, err = pgx.CollectRows(rows, pgx.RowTo[uuid.UUID])
+		return err
+	})
+	if err := r.Txn.DB.SendBatch(reading, batch).Close(); err != nil {
 		return txn.ReadError("list of replaced orders", err)
 	}
 	for _, id := range ids {
