@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"fmt"
 	"path/filepath"
-	"time"
 )
 
 // easypostRelease compares a burst through EasyPost with release e30978c4.
@@ -22,7 +21,7 @@ func (r *run) lightRelease() error {
 // seconds to earn that concurrency, so the target applies to the second half of the load.
 func (r *run) blindRelease() error {
 	r.workload.account, r.workload.rate = blindAccount, 400
-	r.settings.Duration *= sized[time.Duration](r, 6, 3)
+	r.settings.Duration = sized(r, 6*r.settings.Duration, 3*r.settings.Duration)
 	return r.compareWithRelease("--against", r.settings.Against, .9)
 }
 
