@@ -91,16 +91,22 @@ func (n *nemesis) run(ctx context.Context, plan []stepOf) {
 		})
 	}
 	lasting.Wait()
-	// A machine with much else to do may not have come to it yet.
+	n.retryUndone(ctx)
+	for begin := time.Now(); time.Since(begin) < urgeMost && ctx.Err() == nil && len(n.missing(playing)) > 0; {
+		n.urge(ctx)
+		pause(ctx, deedEvery)
+		n.retryUndone(ctx)
+	}
+}
+
+// retryUndone tries the steps that have not succeeded yet. On a busy machine, killed workers can take longer to
+// restart than a step waits for them.
+func (n *nemesis) retryUndone(ctx context.Context) {
 	for _, s := range n.undone {
 		// Each trouble counts by itself: another one's does not stand for it.
 		if n.fired[s.deed] == 0 || s.deed == networkTrouble && n.toxics[s.toxic] == 0 {
 			_ = n.try(ctx, s) // Else it is missing, and the run unknown.
 		}
-	}
-	for begin := time.Now(); time.Since(begin) < urgeMost && ctx.Err() == nil && len(n.missing(playing)) > 0; {
-		n.urge(ctx)
-		pause(ctx, deedEvery)
 	}
 }
 
@@ -251,7 +257,7 @@ func (n *nemesis) age(ctx context.Context, half int) error {
 	defer cancel()
 	tag, err := n.db.Exec(ctx, `
 		UPDATE idempotency_keys SET expires_at = expires_at - interval '2 days'
-		WHERE state = 'completed' AND hashtext(idem_key) % 2 = $1`, half)
+		WHERE state = 'completed' AND hashtext(idem_key) & 1 = $1`, half)
 	if err == nil && tag.RowsAffected() == 0 {
 		err = fmt.Errorf("%w: no key is completed", errNotYet)
 	}
