@@ -1,7 +1,6 @@
 package main
 
 import (
-	"cmp"
 	"fmt"
 	"path/filepath"
 )
@@ -42,14 +41,14 @@ func (r *run) compareWithRelease(flag, folder string, atLeast float64) error {
 		bought[build] += w.bought / float64(len(order)/2)
 		steady[build] += w.steady / float64(len(order)/2)
 	}
-	if r.workload.rate > 0 {
+	if r.workload.rate > 0 && !r.settings.Short { // A short load ends before its first label is bought.
 		r.report.add(figure{What: "ratio to the released build, including the start", Value: bought["this"] / bought["released"]})
 		bought = steady
 	}
 	r.report.add(
 		figure{What: "bought by this build", Value: bought["this"], Unit: "/s"},
 		figure{What: "bought by the released build", Value: bought["released"], Unit: "/s"},
-		figure{What: "ratio to the released build", Value: bought["this"] / cmp.Or(bought["released"], 1), AtLeast: atLeast},
+		figure{What: "ratio to the released build", Value: bought["this"] / bought["released"], AtLeast: atLeast},
 	)
 	return nil
 }
