@@ -89,7 +89,7 @@ func (a *Account) tripCause(now time.Time) string {
 // Tripped reports whether the breaker allows only trials.
 func (a *Account) Tripped(now time.Time) bool { return a.tripCause(now) != "" }
 
-// Degraded reports whether purchases at a lookup account still fail so often that one success rules out no outage.
+// Degraded reports whether a lookup account may have a partial outage, in which a single success proves nothing.
 func (a *Account) Degraded(now time.Time) bool {
 	return a.FailureRate > 0.2 && now.Sub(a.LastFailure) < a.QuietPeriod
 }
