@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/multitracer"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/prometheus/client_golang/prometheus"
@@ -247,14 +248,22 @@ func lend(t *testing.T, url string) *pgxpool.Pool {
 		}
 		return true, p.take(c.PgConn())
 	}
-	cfg.AfterRelease = func(c *pgx.Conn) bool {
-		own := c.PgConn().Conn().(*conn)
-		return own.owner.Swap(nil).giveBack(own)
-	}
+	cfg.ConnConfig.Tracer = &multitracer.Tracer{PoolReleaseTracers: []pgxpool.ReleaseTracer{disowner{}}}
 	pool, err := pgxpool.NewWithConfig(t.Context(), cfg)
 	require.NoError(t, err)
 	t.Cleanup(pool.Close)
 	return pool
+}
+
+// disowner takes a released connection from its process. The pool's AfterRelease hook runs in the background, so a
+// process that died just after a commit would still close the connection, and with it the session's plans.
+type disowner struct{}
+
+func (disowner) TraceRelease(_ *pgxpool.Pool, data pgxpool.TraceReleaseData) {
+	own := data.Conn.PgConn().Conn().(*conn)
+	if !own.owner.Swap(nil).giveBack(own) {
+		_ = data.Conn.Close(ctx) // The pool discards a closed connection.
+	}
 }
 
 // take makes a connection the process's own.
