@@ -12,6 +12,7 @@ import (
 
 	"waybill/carrier/sim/simserver"
 	"waybill/internal/platform/pgcluster"
+	"waybill/outbox"
 )
 
 const (
@@ -96,6 +97,17 @@ func (n *nemesis) run(ctx context.Context, plan []stepOf) {
 		n.urge(ctx)
 		pause(ctx, deedEvery)
 		n.retryUndone(ctx)
+	}
+}
+
+// skipBackoffs resumes the account whenever it is down, until ctx ends. The circuit breaker's backoff is not scaled
+// down like the lease, so one outage could otherwise stop all purchases for the rest of the run.
+func (n *nemesis) skipBackoffs(ctx context.Context) {
+	for ; ctx.Err() == nil; pause(ctx, deedEvery) {
+		var account string
+		if n.db.QueryRow(ctx, `SELECT carrier FROM dispatch_accounts WHERE down`).Scan(&account) == nil {
+			_ = outbox.Accounts{DB: n.db}.Resume(ctx, account, "chaos", "skip the backoff") // Postgres may be restarting.
+		}
 	}
 }
 
@@ -308,9 +320,10 @@ func (n *nemesis) away(ctx context.Context, lasts time.Duration) error {
 }
 
 // spend makes an intent fail. It throttles the carrier, moves waiting intents to their last call, and
-// then takes the carrier away, because throttling alone uses no attempts. It also backdates their first call,
-// because an outage uses none for a day.
-func (n *nemesis) spend(ctx context.Context, lasts time.Duration) error {
+// then takes the carrier away until one has failed, because throttling alone uses no attempts. It also backdates
+// their first call, because an outage uses none for a day.
+func (n *nemesis) spend(ctx context.Context, lasts time.Duration) (err error) {
+	defer func() { err = errors.Join(err, n.links[workerCarrier].open(ctx)) }()
 	before, _ := n.countIntents(ctx, `state = 'failed'`) // Unknown is none: then it goes on for as long as it may.
 	for ends := time.Now().Add(lasts); time.Now().Before(ends); pause(ctx, 200*time.Millisecond) {
 		// Again and again: the carrier may have been killed, and starts without.
@@ -330,7 +343,7 @@ func (n *nemesis) spend(ctx context.Context, lasts time.Duration) error {
 			FROM locked WHERE i.intent_id = locked.intent_id`,
 			spentCalls-1, spentCalls+spentDeferrals, spentDeferrals, spentCalls))
 		if spent, _ := n.countIntents(ctx, fmt.Sprint(`state = 'pending' AND calls >= `, spentCalls)); spent > 0 {
-			_ = n.away(ctx, 2*time.Second) // Outlasts the Retry-After. The count below shows whether it worked.
+			n.links[workerCarrier].shut()
 		}
 		if now, err := n.countIntents(ctx, `state = 'failed'`); err == nil && now > before {
 			return n.tellCarrier(ctx, n.share.rules())
