@@ -39,6 +39,9 @@ func TestLongListsDoNotExhaustMemory(t *testing.T) {
 	flood{16, batchMethod, "application/grpc", true, func() string { return protoBatch(1, emptyReferences(1_390_000)) }}.run(t, 256)
 }
 
+// The floods run one at a time. Each can use every core, and together they would miss the API's time limit for uploads.
+//
+//nolint:paralleltest // See above.
 func TestNoRequestsExhaustMemory(t *testing.T) {
 	t.Parallel()
 	const grpc, web, proto, json = "application/grpc", "application/grpc-web", "application/proto", "application/json"
@@ -84,7 +87,6 @@ func TestNoRequestsExhaustMemory(t *testing.T) {
 		"HTTPSingleOrders": {300, "/v1/labels", json, false, func() string { return jsonList("pieces", `{}`, 21_000) }},
 	} {
 		t.Run(name, func(t *testing.T) {
-			t.Parallel()
 			f.run(t, 320) // The highest peaks are near 240 MB, and vary with the timing of garbage collection.
 		})
 	}
