@@ -48,8 +48,8 @@ func TestDrillsOfLosslessEvents(t *testing.T) {
 		"NodeLost/Marker":   {marker, restarted(crash)},
 		"Rescheduled":       {plain, restarted(reschedule)},
 		"RescheduledAfterANewName": {plain, func(m *managed) {
-			m.name = newName(m.t, m.cluster)
-			m.moveTo(strings.Replace(ownerURL(m.name.Listen), "127.0.0.1", "localhost", 1))
+			m.name = pgrig.NewEndpoint(m.t, m.cluster)
+			m.moveTo(strings.Replace(ownerURL(m.name.Address()), "127.0.0.1", "localhost", 1))
 			m.restart(current)
 			m.resumes()
 			restarted(reschedule)(m)

@@ -11,15 +11,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/Shopify/toxiproxy/v2"
 	"github.com/jackc/pgx/v5"
-	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
 	"waybill/internal/platform/pgcluster"
 	"waybill/test/pgrig"
-	"waybill/test/rig"
 	"waybill/test/seaweed"
 	"waybill/test/testdb"
 	"waybill/test/testfile"
@@ -31,7 +28,7 @@ type managed struct {
 	*site
 
 	config    managedConfig
-	name      *toxiproxy.Proxy
+	name      *pgrig.Endpoint
 	lastOrder int
 }
 
@@ -66,8 +63,8 @@ func newManaged(t *testing.T, config managedConfig) *managed {
 	if config.store != nil {
 		env = append(env, "WAYBILL_DOCUMENT_STORE="+m.store(m.prefix), "AWS_ACCESS_KEY_ID="+seaweed.AccessKey, "AWS_SECRET_ACCESS_KEY="+seaweed.SecretKey)
 	}
-	m.name = newName(t, m.cluster)
-	m.stack = newStackOn(t, ownerURL(m.name.Listen), current, m.carriers("a", ""), env...)
+	m.name = pgrig.NewEndpoint(t, m.cluster)
+	m.stack = newStackOn(t, ownerURL(m.name.Address()), current, m.carriers("a", ""), env...)
 	m.shortenLease()
 	m.restart(current)
 	m.resumes()
@@ -75,16 +72,6 @@ func newManaged(t *testing.T, config managedConfig) *managed {
 		m.awaitUploads()
 	}
 	return m
-}
-
-func newName(t *testing.T, c *pgcluster.Cluster) *toxiproxy.Proxy {
-	t.Helper()
-	// The proxy listens again whenever its upstream changes, so its port must be one that no connection can be given meanwhile.
-	name := toxiproxy.NewProxy(toxiproxy.NewServer(toxiproxy.NewMetricsContainer(nil), zerolog.Nop()),
-		"postgres", rig.FreeAddr(t), serverAddress(c))
-	require.NoError(t, name.Start())
-	t.Cleanup(name.Stop)
-	return name
 }
 
 func serverAddress(c *pgcluster.Cluster) string { return fmt.Sprint("127.0.0.1:", c.Port()) }
@@ -106,7 +93,8 @@ func asSuperuser(t *testing.T, c *pgcluster.Cluster, statements ...string) {
 // leadTo makes the name lead to another server.
 func (m *managed) leadTo(c *pgcluster.Cluster) {
 	m.t.Helper()
-	require.NoError(m.t, m.name.Update(&toxiproxy.Proxy{Listen: m.name.Listen, Upstream: serverAddress(c), Enabled: true}))
+	m.name.Disconnect()
+	m.name.MoveTo(c)
 	m.cluster = c
 	m.db.Reset()
 }

@@ -2,15 +2,10 @@ package e2e
 
 import (
 	"maps"
-	"net"
-	"net/url"
-	"strconv"
 	"testing"
 	"time"
 
-	"github.com/Shopify/toxiproxy/v2"
 	"github.com/jackc/pgx/v5"
-	"github.com/rs/zerolog"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/sim/simserver"
@@ -26,7 +21,7 @@ import (
 type replicated struct {
 	t                *testing.T
 	primary, standby *pgcluster.Cluster
-	proxy            *toxiproxy.Proxy
+	proxy            *pgrig.Endpoint
 }
 
 func startReplicated(t *testing.T) *replicated {
@@ -34,26 +29,12 @@ func startReplicated(t *testing.T) *replicated {
 	primary := pgrig.Primary(t)
 	require.NoError(t, migrations.Migrate(t.Context(), primary.URL("postgres")))
 	standby := pgrig.Standby(t, primary)
-	server := toxiproxy.NewServer(toxiproxy.NewMetricsContainer(nil), zerolog.Nop())
-	r := &replicated{
-		t: t, primary: primary, standby: standby,
-		proxy: toxiproxy.NewProxy(server, "postgres", rig.FreeAddr(t), addressOf(primary)),
-	}
-	require.NoError(t, r.proxy.Start())
-	t.Cleanup(r.proxy.Stop)
-	return r
-}
-
-func addressOf(c *pgcluster.Cluster) string {
-	return net.JoinHostPort("127.0.0.1", strconv.Itoa(c.Port()))
+	return &replicated{t: t, primary: primary, standby: standby, proxy: pgrig.NewEndpoint(t, primary)}
 }
 
 // url is where the service finds the database, before and after a failover.
 func (r *replicated) url() string {
-	u, err := url.Parse(r.primary.URL("postgres"))
-	require.NoError(r.t, err)
-	u.Host = r.proxy.Listen
-	return u.String()
+	return r.proxy.URL(r.t, r.primary.URL("postgres"))
 }
 
 // configure changes a server's settings while it runs.
@@ -84,7 +65,7 @@ func (r *replicated) awaitReplication(n int, state string) {
 // failOver loses the primary for good and puts the standby in its place.
 func (r *replicated) failOver() {
 	r.t.Helper()
-	r.proxy.Stop()
+	r.proxy.Disconnect()
 	r.primary.Stop(pgcluster.Immediate)
 	pgrig.Promote(r.t, r.standby)
 	r.switchTo(r.standby)
@@ -93,9 +74,8 @@ func (r *replicated) failOver() {
 // switchTo leads the service to another server.
 func (r *replicated) switchTo(c *pgcluster.Cluster) {
 	r.t.Helper()
-	r.proxy.Stop()
-	r.proxy.Upstream = addressOf(c)
-	require.NoError(r.t, r.proxy.Start())
+	r.proxy.Disconnect()
+	r.proxy.MoveTo(c)
 }
 
 // lost are the orders whose callers were told an intent that is not there.

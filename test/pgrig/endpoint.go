@@ -25,6 +25,10 @@ type Endpoint struct {
 type target struct {
 	address string
 	frozen  atomic.Bool
+
+	// clients holds the open connections as keys. Once closed is set, no more are relayed.
+	clients sync.Map
+	closed  atomic.Bool
 }
 
 // NewEndpoint returns an endpoint that leads to a cluster until the test ends.
@@ -34,6 +38,11 @@ func NewEndpoint(t testing.TB, to *pgcluster.Cluster) *Endpoint {
 	e.MoveTo(to)
 	e.address = serve(t, func(ctx context.Context, client net.Conn) {
 		to := e.target.Load()
+		to.clients.Store(client, nil)
+		defer to.clients.Delete(client)
+		if to.closed.Load() {
+			return
+		}
 		server, err := new(net.Dialer).DialContext(ctx, "tcp", to.address)
 		if err == nil {
 			relay(freezable{client, &to.frozen}, freezable{server, &to.frozen})
@@ -45,8 +54,20 @@ func NewEndpoint(t testing.TB, to *pgcluster.Cluster) *Endpoint {
 // MoveTo sends new connections to another cluster.
 func (e *Endpoint) MoveTo(c *pgcluster.Cluster) { e.target.Store(&target{address: addressOf(c)}) }
 
+// Disconnect closes all connections to the current cluster, including new ones, until the endpoint moves.
+func (e *Endpoint) Disconnect() {
+	to := e.target.Load()
+	to.closed.Store(true)
+	for client := range to.clients.Range {
+		_ = client.(net.Conn).Close()
+	}
+}
+
 // Freeze makes the current cluster look frozen: its connections stay open, but nothing arrives.
 func (e *Endpoint) Freeze() { e.target.Load().frozen.Store(true) }
+
+// Address returns the endpoint's host and port.
+func (e *Endpoint) Address() string { return e.address }
 
 // URL returns a database's URL with the endpoint's address.
 func (e *Endpoint) URL(t testing.TB, databaseURL string) string {
