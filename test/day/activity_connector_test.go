@@ -2,6 +2,7 @@ package day
 
 import (
 	"errors"
+	"net/http"
 	"slices"
 	"time"
 
@@ -81,24 +82,24 @@ func killConnector(a *activity) error {
 
 // killDuring kills the connector while the fault holds two purchases, and starts it again two seconds later.
 func (a *activity) killDuring(c *carrier, fault simserver.Fault, wave []*record.Order) error {
-	sold := func() (int, error) {
-		ledger, err := readLines[record.Entry](c.file("ledger"))
-		return len(slices.DeleteFunc(ledger, func(e record.Entry) bool { return e.Kind != record.Charge })), err
-	}
 	// The incident begins here. If the account is still recovering from the previous kill, it sends the two purchases
 	// one at a time, and their timeouts keep it down until shortly before this kill.
 	began := time.Now()
 	if err := c.inject(a.ctx, simserver.Rule{Fault: fault, Count: 2}); err != nil {
 		return err
 	}
-	before, err := sold()
-	if err := errors.Join(err, a.placeBatches(wave)); err != nil {
+	injected := time.Now()
+	if err := a.placeBatches(wave); err != nil {
 		return err
 	}
-	// The first two purchases draw the fault, so they have reached the carrier when three more labels are sold.
+	// The next two purchases draw the fault, so they have reached the carrier when three more labels are sold.
+	// Purchases that were already in flight do not count, because they cannot have drawn it.
 	if _, err := poll(a.ctx, 10*time.Millisecond, patience, func() (bool, error) {
-		now, err := sold()
-		return now >= before+3, err
+		requests, err := readLines[record.Request](c.file("requests"))
+		sales := slices.DeleteFunc(requests, func(r record.Request) bool {
+			return r.Route != shipEnginePurchase || r.Status != http.StatusOK || r.At.Before(injected)
+		})
+		return len(sales) >= 3, err
 	}); err != nil {
 		return err
 	}

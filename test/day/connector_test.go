@@ -21,6 +21,8 @@ import (
 const (
 	example         = "../../examples/connector"
 	connectorSecret = "the-connector-secret"
+
+	shipEnginePurchase = "POST /shipengine/v1/labels/shipment/{id}"
 )
 
 // connector is the example connector, in front of the ShipEngine dialect of an account's simulator.
@@ -109,7 +111,7 @@ func (c *carrier) translateRecords() error {
 	}
 	for i := range c.Requests {
 		switch q := &c.Requests[i]; q.Route {
-		case "POST /shipengine/v1/labels/shipment/{id}":
+		case shipEnginePurchase:
 			if q.Route = record.Purchase; q.Status == http.StatusOK {
 				q.Status = http.StatusCreated
 			}
