@@ -637,6 +637,11 @@ CREATE TABLE public.findings (
     disputed_on date,
     written_off_on date,
     settled boolean DEFAULT false NOT NULL,
+    cause text DEFAULT ''::text NOT NULL,
+    review_group text DEFAULT ''::text NOT NULL,
+    parcels bigint DEFAULT 0 NOT NULL,
+    key text DEFAULT ''::text NOT NULL COLLATE pg_catalog."C",
+    dormant boolean DEFAULT false NOT NULL,
     CONSTRAINT findings_cleared CHECK (((state = 'cleared'::text) = (cleared_on IS NOT NULL))),
     CONSTRAINT findings_finding_id_check CHECK ((finding_id ~ '^F-[0-9a-f]{20}$'::text)),
     CONSTRAINT findings_seen CHECK ((first_seen <= last_seen)),
@@ -1124,7 +1129,10 @@ CREATE TABLE public.reconcile_results (
     outcome text NOT NULL,
     currency text NOT NULL,
     count bigint NOT NULL,
-    cents bigint NOT NULL
+    cents bigint NOT NULL,
+    tracking_no text,
+    quoted_cents bigint,
+    credited_cents bigint
 );
 
 CREATE TABLE public.reconcile_runs (
@@ -1704,15 +1712,21 @@ CREATE INDEX finding_changes_decisions ON public.finding_changes USING btree (ch
 
 CREATE INDEX finding_changes_finding ON public.finding_changes USING btree (finding_id, change_id);
 
+CREATE INDEX findings_awake ON public.findings USING btree (carrier) WHERE ((state <> 'cleared'::text) AND (NOT (dormant AND (state = 'acknowledged'::text))));
+
 CREATE INDEX findings_carrier ON public.findings USING btree (carrier, state);
 
 CREATE INDEX findings_cleared_on ON public.findings USING btree (carrier, cleared_on) WHERE (cleared_on IS NOT NULL);
 
 CREATE INDEX findings_credited ON public.findings USING btree (carrier) WHERE (credited_cents > 0);
 
+CREATE INDEX findings_dormant ON public.findings USING btree (carrier, first_seen, finding_id) WHERE (dormant AND (state = 'acknowledged'::text));
+
 CREATE INDEX findings_held ON public.findings USING btree (carrier, public.reconcile_key(invoice_no)) WHERE (hold_cents > 0);
 
 CREATE INDEX findings_intent ON public.findings USING btree (intent_id);
+
+CREATE INDEX findings_key ON public.findings USING btree (key, carrier);
 
 CREATE INDEX findings_state ON public.findings USING btree (state);
 
@@ -1823,6 +1837,8 @@ CREATE INDEX order_search_stale ON public.order_search USING btree (created_at, 
 CREATE INDEX order_search_trigrams ON public.order_search USING gin (trigrams);
 
 CREATE INDEX reconcile_results_key ON public.reconcile_results USING btree (carrier, key);
+
+CREATE INDEX reconcile_results_parcels ON public.reconcile_results USING btree (bill_no) WHERE (tracking_no IS NOT NULL);
 
 CREATE INDEX reconcile_results_recheck ON public.reconcile_results USING btree (carrier) WHERE (outcome = 'recheck'::text);
 

@@ -58,6 +58,8 @@ const (
 	BilledRisked          Kind = "billed_risked"
 	MixedSources          Kind = "mixed_sources"
 	DisputedCharge        Kind = "disputed_charge"
+	// SmallDifferences is about the parcels of one invoice that are each within their allowance, but unusual together.
+	SmallDifferences Kind = "small_differences"
 
 	// About a label.
 
@@ -173,6 +175,13 @@ type Finding struct {
 	// Settled is true if credits settle the whole finding with the help of a person's allocation. Billed,
 	// Difference and Tax then show what was open before such allocations, and nothing is held.
 	Settled bool
+
+	// Cause may be empty: see [Finding.CauseOrKind].
+	Cause Cause
+	// Parcels is the number of parcels in a [SmallDifferences] finding.
+	Parcels int64
+	// GroupKey is the [Group.TrackingNo] of the group that produced the finding, or is empty.
+	GroupKey string
 }
 
 // Order returns the order id as text, or "" if the finding has none.

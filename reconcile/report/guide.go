@@ -97,6 +97,11 @@ var guides = map[reconcile.Kind]guide{
 		action: "Claim the difference. If one service is often overbilled, ask for the current rates.",
 		claim:  "Charged more than the agreed price",
 	},
+	reconcile.SmallDifferences: {
+		title:  "Small differences on many parcels",
+		action: "Check your contract for a new rate or surcharge. If you did not agree to it, dispute the finding and send its list of parcels with the claim.",
+		claim:  "Many shipments charged more than the agreed price",
+	},
 	reconcile.UnderBilled: {
 		title:  "Underbilled",
 		action: "Nothing to repay. A correction may follow on a later invoice.",

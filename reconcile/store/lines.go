@@ -22,6 +22,8 @@ type InvoiceContent struct {
 	Files []StoredFile
 	// Repeated sums the listed feed transactions that count on another day instead.
 	Repeated reconcile.Sum
+	// Causes explain the difference between its total and the quoted prices, largest first.
+	Causes []reconcile.CauseTotal
 }
 
 // BucketTotal is the lines of an invoice in one bucket.
@@ -56,7 +58,7 @@ func (s *Store) InvoiceContent(ctx context.Context, i Invoice) (InvoiceContent, 
 	if err != nil {
 		return InvoiceContent{}, err
 	}
-	content := InvoiceContent{Repeated: d.Repeated}
+	content := InvoiceContent{Repeated: d.Repeated, Causes: d.Causes}
 	for b := range reconcile.Buckets {
 		if sum, ok := d.Buckets[b.String()]; ok {
 			content.Buckets = append(content.Buckets, BucketTotal{b.String(), sum})

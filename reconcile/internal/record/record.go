@@ -61,6 +61,10 @@ func fields(f *reconcile.Finding) []field {
 		{"tax_cents", f.Tax, &f.Tax},
 		{"credited_cents", f.Credited, &f.Credited},
 		{"settled", f.Settled, &f.Settled},
+		{"cause", f.CauseOrKind(), &f.Cause},
+		{"review_group", f.ReviewGroup(), nil},
+		{"parcels", f.Parcels, &f.Parcels},
+		{"key", f.GroupKey, &f.GroupKey},
 		{"state", f.State, &f.State},
 		{"first_seen", Day(f.FirstSeen), Date(&f.FirstSeen)},
 		{"disputed_on", Day(f.DisputedOn), Date(&f.DisputedOn)},
@@ -145,7 +149,7 @@ func (d *date) ScanDate(v pgtype.Date) error {
 func Change(ctx context.Context, tx pgx.Tx, f reconcile.Finding, to reconcile.State, actor, why string) error {
 	_, err := tx.Exec(ctx, `
 		UPDATE findings
-		SET state = $2, decided_cents = $3, cleared_on = NULL, cleared_from = NULL, written_off_on = NULL,
+		SET state = $2, decided_cents = $3, cleared_on = NULL, cleared_from = NULL, written_off_on = NULL, dormant = false,
 			disputed_on = CASE $2 WHEN 'disputed' THEN coalesce(disputed_on, (now() AT TIME ZONE 'UTC')::date) END
 		WHERE finding_id = $1`, f.ID, to, f.Stake().Amount())
 	if err != nil {
@@ -187,4 +191,9 @@ type InvoiceDetail struct {
 	Repeated reconcile.Sum `json:"repeated"`
 	// Movements is for the statement of a prepaid account.
 	Movements Movements `json:"movements"`
+	// Causes explain the difference from the quoted prices, largest first.
+	Causes []reconcile.CauseTotal `json:"causes,omitempty"`
 }
+
+// RoutinePrefix precedes the cause in the outcome of a routine difference in reconcile_results.
+const RoutinePrefix = "routine "

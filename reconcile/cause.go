@@ -1,0 +1,125 @@
+package reconcile
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"unicode"
+
+	"waybill/reconcile/invoice"
+)
+
+// Cause says why an amount differs from the quoted price. It is one of the constants, the name of a surcharge after the
+// prefix "surcharge:", or a [Kind] of finding. Its value is stored.
+type Cause string
+
+// The causes that are not a kind of finding.
+const (
+	// CauseRate is a higher price that no line explains. A carrier that prints a corrected weight only as a higher price
+	// has this cause too.
+	CauseRate        Cause = "base_rate"
+	CauseFuel        Cause = "fuel"
+	CauseResidential Cause = "residential"
+	CauseArea        Cause = "area"
+	CauseWeight      Cause = "weight"
+	CauseAddress     Cause = "address_correction"
+	CauseReturn      Cause = "return"
+	CauseCorrection  Cause = "correction"
+	// CauseSeveral belongs to a [SmallDifferences] finding that no single cause explains.
+	CauseSeveral Cause = "several"
+	// CauseCredit is any credit or refund, and CauseBeforeSince a charge from before [Rules.Since].
+	CauseCredit      Cause = "credit"
+	CauseBeforeSince Cause = "before_since"
+
+	surchargePrefix = "surcharge:"
+)
+
+// Surcharge returns the carrier's name for the surcharge that is the cause. The name is text from an invoice file.
+func (c Cause) Surcharge() (name string, ok bool) {
+	return strings.CutPrefix(string(c), surchargePrefix)
+}
+
+// ReviewGroup is the causes that a person usually decides together. It is one of the constants, or a [Kind] of finding that
+// belongs to none of them. Its value is stored.
+type ReviewGroup string
+
+// The groups that have several causes.
+const (
+	// BillingErrors are double charges, and charges for labels that were void or never received.
+	BillingErrors ReviewGroup = "billing_errors"
+	// Corrections follow from what the carrier found after the purchase, such as the weight or the kind of address.
+	Corrections ReviewGroup = "corrections"
+	// HigherPrices are base rates and surcharges above the quote.
+	HigherPrices ReviewGroup = "higher_prices"
+)
+
+// ReviewGroup returns the group of the cause.
+func (c Cause) ReviewGroup() ReviewGroup {
+	switch _, named := c.Surcharge(); {
+	case named, c == CauseRate, c == CauseFuel:
+		return HigherPrices
+	case slices.Contains([]Cause{CauseResidential, CauseArea, CauseWeight, CauseAddress, CauseReturn, CauseCorrection}, c):
+		return Corrections
+	case slices.Contains([]Kind{BilledTwice, PossibleDuplicateLine, BilledVoided, VoidCreditMissing, BilledRisked}, Kind(c)):
+		return BillingErrors
+	}
+	return ReviewGroup(c)
+}
+
+// CauseOrKind returns the finding's cause. The kind explains a finding that has none.
+func (f Finding) CauseOrKind() Cause { return cmp.Or(f.Cause, Cause(f.Kind)) }
+
+// ReviewGroup returns the group in which the finding is reviewed. A finding about many parcels is never decided together
+// with single parcels, because it could be overlooked among them.
+func (f Finding) ReviewGroup() ReviewGroup {
+	if f.Kind == SmallDifferences {
+		return ReviewGroup(f.Kind)
+	}
+	return f.CauseOrKind().ReviewGroup()
+}
+
+// CauseTotal is the part of an invoice's total that one cause explains. The invoice's total, less all its causes, is the
+// quoted price of its labels.
+type CauseTotal struct {
+	Cause Cause
+	// Sum counts parcels, or lines if they belong to none. It is before tax, and before the credits of later invoices.
+	Sum
+	// Routine is the part of Sum that is within each parcel's allowance.
+	Routine Sum
+	// FindingID names the [SmallDifferences] finding that questions Routine, or is empty.
+	FindingID string `json:",omitempty"`
+}
+
+// causeOfLine returns the cause that a line states.
+func causeOfLine(c *Charge) Cause {
+	switch c.Kind {
+	case invoice.Fuel, invoice.Residential, invoice.Area, invoice.Weight, invoice.AddressCorrection, invoice.Return:
+		return Cause(c.Kind)
+	case invoice.Freight, invoice.Adjustment:
+		return CauseCorrection
+	default:
+		// Numbers in a name, such as a weight, would give each parcel a cause of its own.
+		words := filter(strings.Fields(c.Text), func(word string) bool { return !strings.ContainsFunc(word, unicode.IsDigit) })
+		return Cause(surchargePrefix + strings.Join(words, " "))
+	}
+}
+
+// causeInPrice returns the likely cause of a price that exceeds its quote, and the line that shows it. A quote has no
+// breakdown, so the cause is the largest surcharge that makes up at least half of the excess and fits into it. Fuel on that
+// surcharge usually makes up the rest.
+func causeInPrice(price []*Charge, excess int64) (Cause, *Charge) {
+	fuel := filter(price, func(c *Charge) bool { return c.Kind == invoice.Fuel })
+	fitting := filter(without(price, fuel...), func(c *Charge) bool {
+		return c.Kind != invoice.Freight && c.Amount.Cents <= excess && 2*c.Amount.Cents >= excess
+	})
+	switch {
+	case len(fitting) > 0:
+		return causeOfLine(largest(fitting)), largest(fitting)
+	case len(fuel) > 0 && excess <= sum(fuel).Cents/fuelDrift:
+		return CauseFuel, largest(fuel)
+	}
+	return CauseRate, largest(price)
+}
+
+// fuelDrift says that a weekly change of the fuel rate explains at most a tenth of the fuel surcharge.
+const fuelDrift = 10
