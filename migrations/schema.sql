@@ -41,7 +41,8 @@ CREATE TABLE public.archived_orders (
     tracking_no text,
     carrier_label_id text,
     currency text,
-    discarded text
+    discarded text,
+    other_payer boolean
 );
 
 CREATE TABLE public.label_intents (
@@ -101,6 +102,7 @@ CREATE TABLE public.label_intents (
     defaults_only boolean DEFAULT false NOT NULL,
     called_options integer,
     pieces smallint DEFAULT 1 NOT NULL,
+    other_payer boolean,
     CONSTRAINT label_intents_called CHECK (((calls = 0) = (first_called_at IS NULL))),
     CONSTRAINT label_intents_doubt CHECK (((state = 'in_doubt'::text) = (settled_by IS NOT NULL))),
     CONSTRAINT label_intents_finished CHECK (((state = ANY (ARRAY['purchased'::text, 'rejected'::text, 'failed'::text])) = (finished_at IS NOT NULL))),
@@ -1882,6 +1884,8 @@ CREATE TRIGGER label_intents_erase_histories AFTER UPDATE OF erased_at ON public
 
 CREATE TRIGGER label_intents_erase_metadata AFTER UPDATE OF erased_at ON public.label_intents FOR EACH ROW WHEN (((old.erased_at IS NULL) AND (new.erased_at IS NOT NULL))) EXECUTE FUNCTION public.erase_intent_metadata();
 
+CREATE TRIGGER label_intents_keep_other_payer AFTER UPDATE OF erased_at ON public.label_intents FOR EACH ROW WHEN (((old.request ->> 'billing'::text) IS NOT NULL)) EXECUTE FUNCTION public.keep_other_payer();
+
 CREATE TRIGGER label_intents_not_archived AFTER INSERT ON public.label_intents REFERENCING NEW TABLE AS inserted FOR EACH STATEMENT EXECUTE FUNCTION public.refuse_archived_duplicates();
 
 CREATE TRIGGER label_intents_overlap BEFORE INSERT ON public.label_intents FOR EACH ROW WHEN (((new.parcel_no > 1) OR (new.label_version > 1) OR (new.pieces > 1))) EXECUTE FUNCTION public.skip_overlapping_intent();
@@ -1976,12 +1980,15 @@ CREATE VIEW public.all_labels AS
         CASE WHEN voided_at IS NOT NULL THEN (
             SELECT least(t.scanned_at, t.scan_recorded_at) FROM label_tracking AS t WHERE t.label_id = l.label_id AND t.scan_recorded_at IS NOT NULL
         ) END AS void_scanned_at,
-        false AS archived
+        false AS archived,
+        CASE WHEN billed_on_use THEN (
+            SELECT i.other_payer OR i.request ->> 'billing' IS NOT NULL FROM label_intents AS i WHERE i.intent_id = l.intent_id
+        ) END IS TRUE AS other_payer
     FROM labels AS l
     UNION ALL
     SELECT label_id, intent_id, lost_no, caller_id, idem_key, order_id, order_text, shop, parcel_no, label_version,
         label_pieces, reference, carrier, account, tracking_no, carrier_label_id, cost_cents, currency, bought_at, voided_at,
-        discarded, test_mode, billed_on_use, void_scanned_at, true
+        discarded, test_mode, billed_on_use, void_scanned_at, true, other_payer IS TRUE
     FROM archived_orders WHERE label_id IS NOT NULL;
 
 CREATE VIEW public.all_manifest_labels AS
@@ -2131,6 +2138,15 @@ BEGIN
         FROM jsonb_array_elements(histories) WITH ORDINALITY AS pieces (history, n)
     )
     WHERE label_id = ANY (ARRAY(SELECT label_id FROM labels WHERE intent_id = NEW.intent_id));
+    RETURN NULL;
+END $function$;
+
+CREATE OR REPLACE FUNCTION public.keep_other_payer()
+ RETURNS trigger
+ LANGUAGE plpgsql
+AS $function$
+BEGIN
+    UPDATE label_intents SET other_payer = true WHERE intent_id = NEW.intent_id;
     RETURN NULL;
 END $function$;
 

@@ -197,7 +197,7 @@ func TestEveryColumnIsArchivedOrLeftOut(t *testing.T) {
 		leftOut string
 	}{
 		"label_intents": {archive.Order{}, `
-			cancelled_by choices erased_at trace_parent
+			cancelled_by choices erased_at other_payer trace_parent
 			call_token called_options called_with_key defaults_only deferrals empty_lookups failed_lookups key_generation
 			last_lookup_at not_before open_calls recovery_id refusals remote_id request_format settled_by streak_count streak_response
 			unbegun unreadable written_off`},
@@ -237,4 +237,28 @@ func TestViewIsNotCompiled(t *testing.T) {
 	require.ErrorContains(t, view.QueryRow(t.Context(), `SELECT nothing`).Scan(new(int)), "nothing")
 	require.NoError(t, conn.QueryRow(t.Context(), `SHOW jit`).Scan(&jit))
 	require.Equal(t, "on", jit, "the connection is free, and as it was")
+}
+
+func TestOtherPayerSurvivesErasureAndArchiving(t *testing.T) {
+	t.Parallel()
+	// Another party pays for orders 1 and 2. Order 3 is a return, and order 4 is ordinary.
+	db := seed(t, testdb.New(t), 1, 4)
+	testdb.Exec(t, db, `
+		UPDATE label_intents SET request = '{"billing": {"payer": "third_party", "account": "R5T678"}}' WHERE order_id <= 2;
+		INSERT INTO labels (
+			label_id, intent_id, caller_id, order_id, parcel_no, label_version, carrier, account, service, tracking_no, cost_cents, currency,
+			label_format, created_by_key, carrier_key, reference, carrier_label_id, learned_by, bought_at, billed_on_use
+		)
+		SELECT intent_id, intent_id, caller_id, order_id, 1, 1, carrier, 'A', 'ground', reference, 100, 'USD',
+			'pdf', idem_key, reference, reference, reference, 'call', created_at, order_id <= 3
+		FROM label_intents`)
+	check := func() {
+		t.Helper()
+		require.Equal(t, []bool{true, true, false, false}, testdb.Value[[]bool](t, db, `SELECT array_agg(other_payer ORDER BY order_id) FROM all_labels`))
+	}
+	check()
+	testdb.Exec(t, db, `UPDATE label_intents SET erased_at = now(), request = '{}' WHERE order_id IN (2, 3)`)
+	check()
+	require.Equal(t, 4, archivetest.Run(t, archivetest.New(t, db, t.TempDir())))
+	check()
 }
