@@ -73,11 +73,14 @@ type DisputeScope struct {
 type DisputeFiles struct {
 	// Files has one file for each account number that has claims, in their order.
 	Files []DisputeFile
-	// Omitted are the withheld or disputed findings that are in no file. [report.Omission] says why.
-	Omitted []reconcile.Finding
+	// OmittedBy counts the withheld or disputed findings that are in no file, by [report.Omission]. Omitted has the first few.
+	OmittedBy map[string]int
+	Omitted   []reconcile.Finding
 	// Warning is set if the carrier has no invoices, which usually means that its name is mistyped.
 	Warning string
 }
+
+const maxOmitted = 10
 
 // Of returns the file of an account number. It has no claims if the account has none.
 func (d DisputeFiles) Of(account string) DisputeFile {
@@ -108,10 +111,13 @@ func (b Books) disputeFiles(ctx context.Context, scope DisputeScope) (d DisputeF
 		states = states[:1]
 	}
 	var claims []reconcile.Finding
+	d.OmittedBy = make(map[string]int)
 	for _, state := range states {
 		err := store.New(b.DB).EachFinding(ctx, store.FindingFilter{Carrier: scope.Carrier, State: state, Sort: "amount"}, func(f reconcile.Finding) error {
-			if report.Omission(f) != "" {
-				d.Omitted = append(d.Omitted, f)
+			if why := report.Omission(f); why != "" {
+				if d.OmittedBy[why]++; len(d.Omitted) < maxOmitted {
+					d.Omitted = append(d.Omitted, f)
+				}
 			} else if f.Held() > 0 {
 				claims = append(claims, f)
 			}

@@ -128,6 +128,24 @@ type InvoiceDetail struct {
 	Payments []Payment
 }
 
+// DifferenceCents returns the invoice's total less the quoted prices of its labels.
+func (d InvoiceDetail) DifferenceCents() (cents int64) {
+	for _, c := range d.Content.Causes {
+		cents += c.Cents
+	}
+	return cents
+}
+
+// QuotedCents returns the quoted prices of the invoice's labels. It is nil if no causes explain the lines that match no
+// price, as between an upgrade and the next run.
+func (d InvoiceDetail) QuotedCents() *int64 {
+	buckets := d.Content.Buckets
+	if len(d.Content.Causes) == 0 && (len(buckets) != 1 || buckets[0].Bucket != reconcile.Matched.String()) {
+		return nil
+	}
+	return new(d.TotalCents - d.DifferenceCents())
+}
+
 // InvoiceDetail lists at most maxHolds of the findings that withhold an amount.
 func (b Books) InvoiceDetail(ctx context.Context, id string, maxHolds int) (d InvoiceDetail, err error) {
 	if d.Balance, err = b.Balance(ctx, id); err != nil {

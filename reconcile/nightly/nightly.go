@@ -16,6 +16,7 @@ import (
 	"waybill/outbox"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/invoice"
+	"waybill/reconcile/store"
 )
 
 // auditActor is the audit log's name for a nightly run.
@@ -105,6 +106,9 @@ func (n Night) reconcile(ctx context.Context, s *Summary) error {
 		}
 		exposures, err := session.Exposures(ctx)
 		s.addExposures(exposures)
+		s.fail(err)
+		review, err := session.Review(ctx, store.FindingFilter{})
+		s.addGroups(review)
 		return err
 	})
 }

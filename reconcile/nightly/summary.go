@@ -49,6 +49,8 @@ type CarrierSummary struct {
 	OpenCents map[string]int64 `json:"open_cents"`
 	Deadline  string           `json:"earliest_deadline,omitzero"`
 	Report    string           `json:"report"`
+	// Groups are the findings that need review. One decision can cover a whole group.
+	Groups []store.GroupTally `json:"groups"`
 
 	findings []string
 }
@@ -99,6 +101,14 @@ func (s *Summary) addExposures(exposures []store.Exposure) {
 	}
 }
 
+func (s *Summary) addGroups(review store.Review) {
+	for _, g := range review.Groups {
+		if i := slices.IndexFunc(s.Carriers, func(c CarrierSummary) bool { return c.Name == g.Carrier }); i >= 0 {
+			s.Carriers[i].Groups = append(s.Carriers[i].Groups, g)
+		}
+	}
+}
+
 func (s *Summary) subject() string {
 	return "Waybill reconciliation " + s.AsOf + ": " + results[s.ExitStatus]
 }
@@ -122,6 +132,9 @@ func (s *Summary) String() string {
 			fmt.Fprintf(&b, ", earliest deadline %s", c.Deadline)
 		}
 		fmt.Fprintln(&b)
+		for _, g := range c.Groups {
+			fmt.Fprintf(&b, "  %s: %s\n", g.Title, g.Summary())
+		}
 		list(append(c.findings, "Report: "+c.Report))
 	}
 	for _, from := range s.Sources {

@@ -50,6 +50,8 @@ var exceptionColumns = []findingColumn{
 	{"tax", 12, func(f reconcile.Finding, _ Parameters) cell { return billedIn(f, f.Tax) }},
 	{"credited", 12, func(f reconcile.Finding, _ Parameters) cell { return billedIn(f, f.Credited) }},
 	{"dispute_status", 15, textOf(func(f reconcile.Finding) string { return string(f.DisputeStatus()) })},
+	{"cause", 22, textOf(func(f reconcile.Finding) string { return string(f.CauseOrKind()) })},
+	{"parcels", 10, func(f reconcile.Finding, _ Parameters) cell { return countCell(f.Parcels) }},
 }
 
 func textOf(of func(reconcile.Finding) string) func(reconcile.Finding, Parameters) cell {

@@ -146,6 +146,6 @@ func TestWorkbookKeepsIdentifiersAsTextAndAmountsAsNumbers(t *testing.T) {
 	require.NoError(t, err)
 	require.True(t, panes.Freeze)
 	require.Contains(t, book.GetDefinedName(), excelize.DefinedName{
-		Name: "_xlnm._FilterDatabase", RefersTo: "'Exceptions'!$A$1:$AI$2", Scope: "Exceptions",
+		Name: "_xlnm._FilterDatabase", RefersTo: "'Exceptions'!$A$1:$AK$2", Scope: "Exceptions",
 	})
 }

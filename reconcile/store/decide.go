@@ -3,6 +3,7 @@ package store
 import (
 	"context"
 	"fmt"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
@@ -38,6 +39,11 @@ func (a Action) State() reconcile.State {
 		Acknowledge: reconcile.Acknowledged, Accept: reconcile.Acknowledged, Dispute: reconcile.Disputed,
 		Credit: reconcile.CreditedBack, Reopen: reconcile.Open, WriteOff: reconcile.Acknowledged,
 	}[a]
+}
+
+// setsStateOnly reports whether the action changes no more than an ordinary finding's state.
+func (a Action) setsStateOnly() bool {
+	return a == Acknowledge || a == Dispute || a == WriteOff || a == Reopen
 }
 
 // Decision applies one action to findings. All fields are required.
@@ -79,7 +85,11 @@ func (s *Store) Decide(ctx context.Context, d Decision) (changed int, err error)
 	}
 	err = s.allocating(ctx, d.Actor, d.Why, d.IDs, func(a allocator) error {
 		d.Actor, d.Why = a.actor, a.why
-		for _, id := range d.IDs {
+		var rest []string
+		if changed, rest, err = d.decideTogether(ctx, a.tx); err != nil {
+			return err
+		}
+		for _, id := range rest {
 			changes, err := d.decide(ctx, a, id)
 			if err != nil {
 				return err
@@ -94,6 +104,31 @@ func (s *Store) Decide(ctx context.Context, d Decision) (changed int, err error)
 		return 0, err
 	}
 	return changed, nil
+}
+
+// decideTogether decides any number of ordinary findings in two statements. It returns the ids that are unknown, or
+// that involve credits or the versions of an invoice.
+func (d Decision) decideTogether(ctx context.Context, tx pgx.Tx) (changed int, rest []string, err error) {
+	if !d.Action.setsStateOnly() {
+		return 0, d.IDs, nil
+	}
+	var ids []string
+	var cents []int64
+	done := make(map[string]bool)
+	rows, _ := tx.Query(ctx, `
+		SELECT `+record.Columns+` FROM findings WHERE finding_id = ANY ($1) AND state <> 'credited' AND kind <> 'invoice_changed'`, d.IDs)
+	err = eachFinding(rows, func(f reconcile.Finding) error {
+		done[f.ID] = true
+		changes, err := d.changes(f)
+		if changes {
+			ids, cents = append(ids, f.ID), append(cents, f.Stake().Amount())
+		}
+		return err
+	})
+	if err == nil {
+		err = record.ChangeAll(ctx, tx, ids, cents, d.Action.State(), d.Action == WriteOff, d.Actor, d.recordedWhy())
+	}
+	return len(ids), slices.DeleteFunc(slices.Clone(d.IDs), func(id string) bool { return done[id] }), err
 }
 
 // decide applies the decision to one finding, and reports whether that changed anything.
@@ -117,25 +152,17 @@ func (d Decision) decide(ctx context.Context, a allocator, id string) (changes b
 	if err != nil || !changes {
 		return false, err
 	}
-	return true, d.apply(ctx, a.tx, f.Finding)
+	if d.Action == Note {
+		return true, record.Note(ctx, a.tx, id, f.State, d.Actor, d.Why)
+	}
+	return true, record.ChangeAll(ctx, a.tx, []string{id}, []int64{f.Stake().Amount()}, d.Action.State(), d.Action == WriteOff, d.Actor, d.recordedWhy())
 }
 
-// apply records the decision. A write-off takes effect on the latest day that has been reconciled, so
-// that the accruals of earlier days stay as they were.
-func (d Decision) apply(ctx context.Context, tx pgx.Tx, f reconcile.Finding) error {
-	if d.Action == Note {
-		return record.Note(ctx, tx, f.ID, f.State, d.Actor, d.Why)
+func (d Decision) recordedWhy() string {
+	if d.Action == WriteOff {
+		return WriteOffPrefix + d.Why
 	}
-	if d.Action != WriteOff {
-		return record.Change(ctx, tx, f, d.Action.State(), d.Actor, d.Why)
-	}
-	if err := record.Change(ctx, tx, f, d.Action.State(), d.Actor, WriteOffPrefix+d.Why); err != nil {
-		return err
-	}
-	_, err := tx.Exec(ctx, `
-		UPDATE findings f SET written_off_on = greatest(last_seen, (SELECT max(as_of) FROM reconcile_runs WHERE carrier = f.carrier))
-		WHERE finding_id = $1`, f.ID)
-	return err
+	return d.Why
 }
 
 // WriteOffPrefix starts the reason of a write-off in a finding's history.
@@ -156,10 +183,17 @@ func (d Decision) prepare(ctx context.Context, tx pgx.Tx, f reconcile.Finding) (
 	case accepted && (d.Action == Reopen || d.Action == Acknowledge && f.State != reconcile.Cleared):
 		_, err := tx.Exec(ctx, `DELETE FROM invoice_contents WHERE carrier = $1 AND digest = $2`, f.Carrier, f.Content)
 		return true, err
+	case d.Action == Accept && f.State != reconcile.Cleared:
+		return true, accept(ctx, tx, f)
+	}
+	return d.changes(f)
+}
+
+// changes reports whether the decision changes the finding's state, or why it does not apply.
+func (d Decision) changes(f reconcile.Finding) (bool, error) {
+	switch {
 	case f.State == reconcile.Cleared:
 		return false, fmt.Errorf("%w: finding %s is already cleared", ErrConflict, f.ID)
-	case d.Action == Accept:
-		return true, accept(ctx, tx, f)
 	case d.Action == WriteOff && !f.CanWriteOff():
 		return false, fmt.Errorf("%w: finding %s is %s, which has no amount to write off", ErrConflict, f.ID, f.Kind)
 	case d.Action == WriteOff:

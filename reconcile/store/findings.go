@@ -25,6 +25,40 @@ type FindingFilter struct {
 	// Sort is "first_seen" (the default), "amount" (largest first) or "deadline" (earliest first).
 	Sort string
 	Paging
+
+	// Group is a [reconcile.ReviewGroup], and Cause is a [reconcile.Cause].
+	Group, Cause string
+	// Currency also matches the findings that have no amount.
+	Currency string
+}
+
+// A finding has no stored cause or group until the first run after an upgrade. Awaited refunds and credits are kept out
+// of the groups of charges, so that a decision about those does not cover them.
+const (
+	findingCause = `coalesce(nullif(cause, ''), kind)`
+	findingGroup = `CASE WHEN severity = 'info' THEN '' WHEN kind = 'billed_no_label' AND billed_cents < 0 THEN 'credit'
+		ELSE coalesce(nullif(review_group, ''), kind) END`
+)
+
+// findingMatches is the condition for [FindingFilter.args].
+const findingMatches = `state = ANY (@states) AND @carrier IN ('', carrier) AND @kind IN ('', kind) AND @severity IN ('', severity)
+	AND @shop IN ('', shop) AND @order IN ('', order_text, nullif(order_id, 0)::text)
+	AND @group IN ('', ` + findingGroup + `) AND @cause IN ('', ` + findingCause + `)
+	AND (@currency IN ('', currency) OR currency = '')
+	AND reconcile_key(@account) IN ('', reconcile_key(account))
+	AND reconcile_key(@invoice) IN ('', reconcile_key(invoice_no))
+	AND reconcile_key(@tracking) IN ('', reconcile_key(tracking_no))`
+
+func (f FindingFilter) args() (pgx.NamedArgs, error) {
+	states, err := f.states()
+	args := pgx.NamedArgs{"states": states}
+	for name, text := range map[string]string{
+		"carrier": f.Carrier, "kind": f.Kind, "severity": f.Severity, "shop": f.Shop, "order": f.OrderID, "group": f.Group,
+		"cause": f.Cause, "currency": f.Currency, "account": f.Account, "invoice": f.InvoiceNo, "tracking": f.TrackingNo,
+	} {
+		args[name], err = text, cmp.Or(err, checkText(text))
+	}
+	return args, err
 }
 
 // findingSorts give each order as an ascending number, in SQL and in Go.
@@ -77,22 +111,18 @@ func (s *Store) findings(ctx context.Context, f FindingFilter, limit *int, each 
 	if !ok {
 		return fmt.Errorf("%w: sort must be first_seen, amount or deadline", ErrInvalid)
 	}
-	states, stateErr := f.states()
+	args, filterErr := f.args()
 	after, err := f.after(f.Sort)
-	if err := cmp.Or(stateErr, err, checkText(f.Carrier, f.Account, f.InvoiceNo, f.TrackingNo, f.Shop, f.OrderID, f.Kind, f.Severity)); err != nil {
+	if err := cmp.Or(filterErr, err); err != nil {
 		return err
 	}
+	args["after_key"], args["after_id"], args["limit"] = after.key, after.id, limit
 	rows, _ := s.db.Query(ctx, `
 		SELECT `+record.Columns+`
 		FROM findings
-		WHERE state = ANY ($1) AND $2 IN ('', carrier) AND $3 IN ('', kind) AND $4 IN ('', severity) AND $5 IN ('', shop)
-			AND $6 IN ('', order_text, nullif(order_id, 0)::text)
-			AND reconcile_key($7) IN ('', reconcile_key(account))
-			AND reconcile_key($8) IN ('', reconcile_key(invoice_no))
-			AND reconcile_key($9) IN ('', reconcile_key(tracking_no))
-			AND ($11 = '' OR (`+sort.sql+`, finding_id) > ($10::bigint, $11))
+		WHERE `+findingMatches+` AND (@after_id = '' OR (`+sort.sql+`, finding_id) > (@after_key::bigint, @after_id))
 		ORDER BY `+sort.sql+`, finding_id
-		LIMIT $12`, states, f.Carrier, f.Kind, f.Severity, f.Shop, f.OrderID, f.Account, f.InvoiceNo, f.TrackingNo, after.key, after.id, limit)
+		LIMIT @limit`, args)
 	return eachFinding(rows, each)
 }
 
@@ -154,20 +184,17 @@ type Holds struct {
 
 // InvoiceHolds returns up to limit of the findings that hold an amount from an invoice.
 func (s *Store) InvoiceHolds(ctx context.Context, i Invoice, limit int) (h Holds, err error) {
-	rows, _ := s.db.Query(ctx, `
-		SELECT `+record.Columns+` FROM findings
+	const holding = ` FROM findings
 		WHERE carrier = $1 AND reconcile_key(invoice_no) = reconcile_key($2) AND reconcile_key(account) = reconcile_key($3)
-			AND currency = $4 AND hold_cents > 0 AND state IN ('new', 'open', 'disputed')
-		ORDER BY hold_cents DESC, finding_id`, i.Carrier, i.InvoiceNo, i.Account, i.Currency)
+			AND currency = $4 AND hold_cents > 0 AND state IN ('new', 'open', 'disputed') `
+	rows, _ := s.db.Query(ctx, `SELECT `+record.Columns+holding+`ORDER BY hold_cents DESC, finding_id LIMIT $5`,
+		i.Carrier, i.InvoiceNo, i.Account, i.Currency, max(limit, 0))
+	if h.Findings, err = pgx.AppendRows(h.Findings, rows, record.Scan); err != nil {
+		return h, err
+	}
 	var sum reconcile.Hold
-	err = eachFinding(rows, func(f reconcile.Finding) error {
-		if sum = sum.With(f); len(h.Findings) < limit {
-			h.Findings = append(h.Findings, f)
-		} else {
-			h.More++
-		}
-		return nil
-	})
+	err = s.db.QueryRow(ctx, `SELECT greatest(count(*) - $6, 0), coalesce(sum(nullif(hold_cents, $5)), 0), bool_or(hold_cents = $5) IS TRUE`+holding,
+		i.Carrier, i.InvoiceNo, i.Account, i.Currency, int64(reconcile.HoldAll), len(h.Findings)).Scan(&h.More, &sum.Cents, &sum.All)
 	h.UnexplainedCents = max(i.HoldCents-sum.Of(i.payable()), 0)
 	return h, err
 }

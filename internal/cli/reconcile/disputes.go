@@ -108,6 +108,11 @@ func (c *disputeFileCommand) Run(p *command.Process, parent *disputesCommand, x 
 			return fmt.Errorf("the claims are marked as disputed, but their file was not written, so run the command again: %w", err)
 		}
 		fmt.Fprintf(p.Stderr, "The file has %s: %d newly marked as disputed, and %d disputed earlier.\n", describeClaims(file), marked, len(file.Claims)-marked)
+		for _, f := range file.Claims {
+			if f.Parcels > 0 {
+				fmt.Fprintf(p.Stderr, "Also send the list of %d parcels from: waybill reconcile findings parcels %s\n", f.Parcels, f.ID)
+			}
+		}
 		return nil
 	}))
 }

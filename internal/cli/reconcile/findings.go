@@ -16,20 +16,35 @@ import (
 )
 
 type findingsCommand struct {
-	List     listCommand   `cmd:"" help:"List findings, oldest first."`
-	Show     showCommand   `cmd:"" help:"Show a finding and its history."`
-	Ack      decideCommand `cmd:"" help:"Acknowledge findings: nothing is to be done. They stay in the totals."`
-	Dispute  decideCommand `cmd:"" help:"Mark findings as claimed from the carrier. An informational finding from a report withholds its charge."`
-	Credit   decideCommand `cmd:"" help:"Settle findings with the account's unallocated credits. If it has had none, record a credit without an invoice line."`
-	WriteOff decideCommand `cmd:"" help:"Give up claims, which approves their amounts, or stop accruing labels that were never billed."`
-	Accept   decideCommand `cmd:"" help:"Use the invoice version of an invoice_changed finding, from the next run."`
-	Reopen   decideCommand `cmd:"" help:"Undo a decision, including the allocations of a credited finding."`
-	Note     decideCommand `cmd:"" help:"Add a note without changing the state."`
+	List     listCommand      `cmd:"" help:"List findings, oldest first."`
+	Show     showCommand      `cmd:"" help:"Show a finding and its history."`
+	Groups   groupsCommand    `cmd:"" help:"Count and sum findings by group and cause, and print the digest for findings decide."`
+	Decide   decideAllCommand `cmd:"" help:"Apply one decision to exactly the findings that findings groups showed. It is safe to repeat."`
+	Parcels  parcelsCommand   `cmd:"" help:"Print the parcels of a small_differences finding as CSV."`
+	Ack      decideCommand    `cmd:"" help:"Acknowledge findings: nothing is to be done. They stay in the totals."`
+	Dispute  decideCommand    `cmd:"" help:"Mark findings as claimed from the carrier. An informational finding from a report withholds its charge."`
+	Credit   decideCommand    `cmd:"" help:"Settle findings with the account's unallocated credits. If it has had none, record a credit without an invoice line."`
+	WriteOff decideCommand    `cmd:"" help:"Give up claims, which approves their amounts, or stop accruing labels that were never billed."`
+	Accept   decideCommand    `cmd:"" help:"Use the invoice version of an invoice_changed finding, from the next run."`
+	Reopen   decideCommand    `cmd:"" help:"Undo a decision, including the allocations of a credited finding."`
+	Note     decideCommand    `cmd:"" help:"Add a note without changing the state."`
+}
+
+type findingFlags struct {
+	Carrier string `placeholder:"NAME" help:"Only this carrier's findings."`
+	State   string `default:"waiting" enum:"waiting,new,open,acknowledged,disputed,credited,cleared,all" placeholder:"STATE" help:"waiting (new and open), new, open, acknowledged, disputed, credited, cleared or all."`
+	Invoice string `placeholder:"NUMBER" help:"Only this invoice's findings."`
+	Kind    string `placeholder:"KIND" help:"Only findings of this kind, such as billed_twice."`
+	Group   string `placeholder:"GROUP" help:"Only findings in this group, such as corrections."`
+	Cause   string `placeholder:"CAUSE" help:"Only findings with this cause, such as weight."`
+}
+
+func (f findingFlags) filter() store.FindingFilter {
+	return store.FindingFilter{Carrier: f.Carrier, State: f.State, InvoiceNo: f.Invoice, Kind: f.Kind, Group: f.Group, Cause: f.Cause}
 }
 
 type listCommand struct {
-	Carrier  string        `placeholder:"NAME" help:"Only this carrier's findings."`
-	State    string        `default:"waiting" enum:"waiting,new,open,acknowledged,disputed,credited,cleared,all" placeholder:"STATE" help:"waiting (new and open), new, open, acknowledged, disputed, credited, cleared or all."`
+	Filter   findingFlags  `embed:""`
 	Database databaseFlags `embed:""`
 }
 
@@ -37,7 +52,7 @@ type listCommand struct {
 func (c *listCommand) Run(p *command.Process, x *exit) error {
 	return x.with(p.Ctx, c.Database.forReading().withBooks(p.Ctx, func(b finance.Books) error {
 		fmt.Fprintln(p.Stderr, "finding_id\tstate\tfirst_seen\tseverity\tkind\tcarrier\taccount\tinvoice_no\ttracking_no\tdifference\tdispute_by")
-		return b.EachFinding(p.Ctx, store.FindingFilter{Carrier: c.Carrier, State: c.State}, func(f reconcile.Finding) error {
+		return b.EachFinding(p.Ctx, c.Filter.filter(), func(f reconcile.Finding) error {
 			_, err := fmt.Fprintln(p.Stdout, listed(f))
 			return err
 		})

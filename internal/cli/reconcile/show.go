@@ -2,6 +2,7 @@ package reconcile
 
 import (
 	"bufio"
+	"cmp"
 	"fmt"
 	"time"
 
@@ -30,10 +31,17 @@ func (c *showCommand) Run(p *command.Process, x *exit) error {
 				fmt.Fprintf(out, "%-13s %s\n", field[0], carrier.Sanitise(field[1]))
 			}
 		}
+		parcels, err := b.LargestParcels(p.Ctx, f)
+		if len(parcels) > 0 {
+			fmt.Fprintf(out, "%-13s %d (findings parcels lists all)\n", "parcels", f.Parcels)
+		}
+		for _, parcel := range parcels {
+			printRow(out, "", parcel.TrackingNo, money(parcel.DifferenceCents, f.Billed.Currency))
+		}
 		for _, h := range history {
 			fmt.Fprintf(out, "%s  %s by %s: %s\n", h.At.UTC().Format(time.RFC3339), h.State, h.Actor, h.Why)
 		}
-		return out.Flush()
+		return cmp.Or(err, out.Flush())
 	}))
 }
 
@@ -78,5 +86,6 @@ func shown(f reconcile.Finding) [][2]string {
 		{"source", f.Source.String()},
 		{"dispute_by", f.DisputeBy.String()},
 		{"advice", report.Advice(f)},
+		{"cause", string(f.CauseOrKind())},
 	}
 }

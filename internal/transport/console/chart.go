@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"waybill/internal/records"
+	"waybill/reconcile"
 )
 
 // period is the time axis of the charts. A bar covers a number of hours on the user's clock.
@@ -103,4 +104,22 @@ func (p period) draw(c chart, edges []time.Time, series []float64, format func(f
 		c.Bars = append(c.Bars, b)
 	}
 	return c
+}
+
+// causeBar is a horizontal bar on an axis from 0 to 100. A negative amount extends to the left of the others.
+type causeBar struct {
+	reconcile.CauseTotal
+	X, Width float64
+}
+
+func causeBars(causes []reconcile.CauseTotal) (bars []causeBar) {
+	var low, high int64
+	for _, c := range causes {
+		low, high = min(low, c.Cents), max(high, c.Cents)
+	}
+	scale := 100 / float64(max(high-low, 1))
+	for _, c := range causes {
+		bars = append(bars, causeBar{c, scale * float64(min(c.Cents, 0)-low), scale * float64(max(c.Cents, -c.Cents))})
+	}
+	return bars
 }

@@ -123,6 +123,8 @@ func (c *Console) routes() []route {
 		{get, "/findings", viewer, c.listFindings, false},
 		{get, "/findings/{id}", viewer, c.showFinding, false},
 		{post, "/findings", finance, c.once(c.decideFindings), false},
+		{post, "/findings/groups", finance, c.once(c.decideGroups), false},
+		{get, "/findings/{id}/parcels.csv", finance, c.exportParcels, true},
 		{get, "/files", viewer, c.listFiles, false},
 		{get, "/files/{id}", viewer, c.showFile, false},
 		{post, "/files/{id}", finance, c.once(c.withdrawFile), true},

@@ -20,26 +20,12 @@ func (r *request) disputeScope() books.DisputeScope {
 	return books.DisputeScope{Carrier: r.field("carrier"), DisputedOnly: r.field("state") == string(reconcile.Disputed)}
 }
 
-// omittedFinding is a finding that is in no dispute file.
-type omittedFinding struct {
-	reconcile.Finding
-	Reason string
-}
-
-// listOmitted returns the first of the findings with their reasons, and counts all of them by reason.
-func listOmitted(findings []reconcile.Finding) (first []omittedFinding, byReason map[string]int) {
-	byReason = make(map[string]int)
-	for _, f := range findings {
-		reason := report.Omission(f)
-		if reason == report.NotDisputed {
-			// The report's words would mislead here, because the file also has claims that are not marked yet.
-			reason = "may be a valid charge, so review it and dispute it if it is wrong"
-		}
-		if byReason[reason]++; len(first) < maxListedFindings {
-			first = append(first, omittedFinding{f, reason})
-		}
+// omitted rewords a [report.Omission] for the Disputes page, where a file also has claims that are not marked yet.
+func omitted(reason string) string {
+	if reason == report.NotDisputed {
+		return "may be a valid charge, so review it and dispute it if it is wrong"
 	}
-	return first, byReason
+	return reason
 }
 
 func (c *Console) showDisputes(r *request) error {
@@ -67,10 +53,9 @@ func (c *Console) showDisputes(r *request) error {
 	if err != nil {
 		return err
 	}
-	omitted, omittedBy := listOmitted(files.Omitted)
 	return c.render(r, "disputes", "Disputes", data{
 		"Disputes": disputes, "Billers": billers, "Carrier": scope.Carrier, "Files": files.Files, "Page": page,
-		"Omitted": omitted, "OmittedBy": omittedBy, "MoreOmitted": len(files.Omitted) - len(omitted),
+		"Omitted": files.Omitted, "OmittedBy": files.OmittedBy,
 	})
 }
 

@@ -44,7 +44,7 @@ func (c *Console) export(r *request) error {
 }
 
 func (c *Console) exportFindings(r *request, w io.Writer) error {
-	filter, out := r.findingFilter(), report.ExportFindings(w, r.today())
+	filter, out := findingFilter(r.Form), report.ExportFindings(w, r.today())
 	filter.Cursor = ""
 	return cmp.Or(c.Books.EachFinding(r.Context(), filter, out.Add), out.Flush())
 }

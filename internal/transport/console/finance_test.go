@@ -171,11 +171,11 @@ func TestInvoicePage(t *testing.T) {
 	v.bill("CREDIT", today(), "USD", fee(-200))
 	v.does(path, "amount", "5.00", "reference", "BANK-1")
 	page := v.sees(path, "Total 67.45 USD", "or a credit 10.00 USD Approved 57.45 USD", "From other invoices of this account 2.00 USD",
-		"Less paid 5.00 USD To pay 50.45 USD", "Differs from the label's price 1 16.45 USD", "Account fees 51 51.00 USD",
-		"Source file A1.csv", "TRACK1 New 10.00 USD 10.00 USD", "BANK-1", markup)
+		"Less paid 5.00 USD To pay 50.45 USD",
+		"Source file A1.csv", "1 10.00 USD Decide", "BANK-1", markup)
 	require.Equal(t, "50.45", page.input(t, "amount"))
-	require.NotContains(t, page.text(), "STRAY", "it holds the invoice in euros")
-	v.sees(euros, "STRAY New 9.00 EUR 9.00 EUR")
+	require.NotContains(t, page.text(), "EUR", "that finding holds the invoice in euros")
+	v.sees(euros, "1 9.00 EUR Decide")
 	require.Equal(t, 2, strings.Count(v.sees(page.nextPage(t)).text(), markup))
 	require.Equal(t, 53, strings.Count(v.get(path+"/lines.csv").body, "\n"))
 	v.get(path+"?cursor=x").requireStatus(t, http.StatusBadRequest)

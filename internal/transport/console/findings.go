@@ -2,6 +2,7 @@ package console
 
 import (
 	"cmp"
+	"net/url"
 	"slices"
 	"strings"
 
@@ -12,17 +13,19 @@ import (
 	"waybill/reconcile/store"
 )
 
-func (r *request) findingFilter() store.FindingFilter {
+func findingFilter(query url.Values) store.FindingFilter {
+	field := func(name string) string { return strings.TrimSpace(query.Get(name)) }
 	return store.FindingFilter{
-		Carrier: r.field("carrier"), InvoiceNo: r.field("invoice"), TrackingNo: r.field("tracking"), Kind: r.field("kind"),
-		State: r.field("state"), Sort: cmp.Or(r.field("sort"), "amount"), Paging: r.paging(),
+		Carrier: field("carrier"), Account: field("account"), InvoiceNo: field("invoice"), Currency: field("currency"),
+		TrackingNo: field("tracking"), Kind: field("kind"), Group: field("group"), Cause: field("cause"),
+		State: field("state"), Sort: cmp.Or(field("sort"), "amount"), Paging: store.Paging{Cursor: field("cursor")},
 	}
 }
 
 func (c *Console) listFindings(r *request) error {
-	page, pageErr := c.Books.Findings(r.Context(), r.findingFilter())
+	page, pageErr := c.Books.Findings(r.Context(), findingFilter(r.Form))
 	billers, billersErr := c.Books.View().Carriers(r.Context())
-	exposures, err := c.Books.View().Exposures(r.Context())
+	groups, err := c.review(r, r.Form)
 	if err := cmp.Or(pageErr, billersErr, err); err != nil {
 		return err
 	}
@@ -32,7 +35,11 @@ func (c *Console) listFindings(r *request) error {
 	}
 	slices.SortFunc(kinds, func(a, b option) int { return cmp.Compare(a.Label, b.Label) })
 	return c.render(r, "findings", "Findings", data{
-		"Page": page, "Billers": billers, "Exposures": exposures, "Kinds": kinds, "WriteOff": slices.ContainsFunc(page.Items, offersWriteOff),
+		"Page": page, "Billers": billers, "R": groups, "Kinds": kinds, "WriteOff": slices.ContainsFunc(page.Items, offersWriteOff),
+		"Narrowed": map[string]string{
+			"group": report.GroupTitle(reconcile.ReviewGroup(r.field("group"))), "cause": report.CauseTitle(reconcile.Cause(r.field("cause"))),
+			"account": r.field("account"), "currency": r.field("currency"),
+		},
 	})
 }
 
@@ -42,13 +49,14 @@ func (c *Console) showFinding(r *request) error {
 		return err
 	}
 	allocations, allocationsErr := c.Books.View().Allocations(r.Context(), finding.ID)
+	parcels, parcelsErr := c.Books.LargestParcels(r.Context(), finding)
 	credits, err := c.creditsFor(r, finding)
-	if err := cmp.Or(allocationsErr, err); err != nil {
+	if err := cmp.Or(allocationsErr, parcelsErr, err); err != nil {
 		return err
 	}
 	return c.render(r, "finding", report.Title(finding.Kind), data{
 		"Allocations": allocations, "Credits": credits, "Creditable": finding.Outstanding() > 0 && finding.State != reconcile.Cleared,
-		"F": finding, "History": describeHistory(history), "WriteOff": offersWriteOff(finding),
+		"F": finding, "History": describeHistory(history), "WriteOff": offersWriteOff(finding), "Parcels": parcels,
 	})
 }
 

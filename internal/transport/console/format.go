@@ -31,6 +31,7 @@ func (c *Console) templateFuncs() template.FuncMap {
 		"age":       func(t time.Time) string { return duration(max(c.Now().Sub(t).Round(time.Second).Seconds(), 1)) },
 		"dated":     func(today invoice.Date, item any) dated { return dated{today, item} },
 		"leftOff":   func(code string) string { return capitalize(cmp.Or(leftOffReasons[code], words(code))) },
+		"omitted":   omitted,
 		"controls":  controls.Replace,
 		"tryResult": tryResult,
 		"service":   func(account, code string) string { return c.Carriers.ServiceName(account, code) },
@@ -41,7 +42,7 @@ func (c *Console) templateFuncs() template.FuncMap {
 		"event":     func(code string) string { return cmp.Or(events[code], words(code)) },
 		"reason":    func(code string) string { return cmp.Or(reasons[code], words(code)) },
 		"wait":      func(code string) string { return cmp.Or(waits[code], words(code)+".") },
-		"bucket":    func(name string) string { return cmp.Or(buckets[name], words(name)) },
+		"cause":     report.CauseTitle,
 		"ledger":    func(a ledger.Account) string { return cmp.Or(ledgerAccounts[a], words(a)) },
 		"span":      func(d time.Duration) string { return duration(max(d.Round(time.Second).Seconds(), 1)) },
 	}

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"net/url"
 	"slices"
 
 	"waybill/internal/records"
@@ -48,9 +49,6 @@ func pageOf[T any](r *request, items []T, key func(T) string) (store.Page[T], er
 	}
 	return store.Page[T]{Items: items[:records.PageSize], Next: key(items[records.PageSize])}, nil
 }
-
-// maxListedFindings limits a list of findings that has no pages.
-const maxListedFindings = 50
 
 func (r *request) invoiceFilter() (store.InvoiceFilter, error) {
 	from, fromErr := r.date("from")
@@ -104,18 +102,25 @@ func (c *Console) showInvoice(r *request) error { return c.renderInvoice(r, nil)
 
 // renderInvoice takes the reason why the submitted payment was refused, or nil.
 func (c *Console) renderInvoice(r *request, refusal error) error {
-	d, err := c.Books.InvoiceDetail(r.Context(), r.PathValue("id"), maxListedFindings)
+	d, err := c.Books.InvoiceDetail(r.Context(), r.PathValue("id"), 0)
 	if err != nil {
 		return invoiceError(err)
 	}
 	lines, linesErr := c.Books.View().InvoiceLines(r.Context(), d.Invoice, r.paging())
 	marked, err := c.Books.View().MarkLines(r.Context(), d.Invoice, lines.Items)
-	if err := cmp.Or(linesErr, err); err != nil {
+	inState := func(state string) url.Values {
+		return url.Values{"carrier": {d.Carrier}, "account": {d.Account}, "invoice": {d.InvoiceNo}, "currency": {d.Currency}, "state": {state}}
+	}
+	waiting, waitingErr := c.review(r, inState(""))
+	disputed, disputedErr := c.review(r, inState("disputed"))
+	if err := cmp.Or(linesErr, err, waitingErr, disputedErr); err != nil {
 		return err
 	}
 	return c.render(r, "invoice", "Invoice "+d.InvoiceNo, data{
 		"I": d.Invoice, "Content": d.Content, "Page": store.Page[store.MarkedLine]{Items: marked, Next: lines.Next},
 		"Payments": d.Payments, "Holds": d.Holds, "Warnings": d.Warnings, "Payment": c.paymentForm(r, d.Invoice, refusal),
+		"R": waiting, "Disputed": disputed, "Causes": causeBars(d.Content.Causes),
+		"Difference": d.DifferenceCents(), "Quoted": d.QuotedCents(),
 	})
 }
 

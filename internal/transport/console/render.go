@@ -24,6 +24,13 @@ var assets embed.FS
 // data is the input of a page's template.
 type data map[string]any
 
+// With returns a copy with one more value, for a template that also needs the page's.
+func (d data) With(name string, value any) data {
+	d = maps.Clone(d)
+	d[name] = value
+	return d
+}
+
 // parsePages combines each page with the shared layout and partials, when the page is first shown.
 func parsePages(funcs template.FuncMap) map[string]func() *template.Template {
 	shared := template.Must(template.New("").Option("missingkey=error").Funcs(funcs).ParseFS(assets, "templates/shared/*"))

@@ -269,22 +269,6 @@ var leftOffReasons = map[string]string{
 	"failed":             "the manifest failed or was cancelled",
 }
 
-// buckets names the groups of an invoice's lines.
-var buckets = map[string]string{
-	"matched":          "Billed as expected",
-	"amount_differs":   "Differs from the label's price",
-	"no_label":         "Matches no label",
-	"ambiguous":        "Matches several labels",
-	"duplicate":        "Billed more than once",
-	"voided":           "For voided labels",
-	"cancelled":        "Charged and credited in full",
-	"adjustments":      "Corrections and credits",
-	"tax":              "Tax and duty",
-	"invoice_level":    "Account fees",
-	"unknown":          "Unknown charges",
-	"within_tolerance": "Differs within the tolerance",
-}
-
 var ledgerAccounts = map[ledger.Account]string{
 	ledger.Fees:        "Account fees",
 	ledger.Duty:        "Duty and brokerage",

@@ -55,7 +55,7 @@ func TestContract(t *testing.T) {
 			case http.MethodPut: // Absolute; its own test repeats it.
 				require.Contains(t, []string{
 					labelsPath + "/{label_id}/hold", accountsPath + "/{carrier}/pause", erasuresPath,
-					"/v1/finding-decisions", paymentsPath, reversalPath, closePath, reopenPath,
+					"/v1/finding-decisions", "/v1/finding-groups/decision", paymentsPath, reversalPath, closePath, reopenPath,
 					invoicesPath + "/{invoice_id}/disputes", findingsPath + "/{finding_id}/credits",
 					creditsPath + "/{credit_id}/allocations", creditsPath + "/{credit_id}/reversal",
 				}, rt.path)

@@ -48,6 +48,8 @@ type findingBody struct {
 	Held          amountBody              `json:"held,omitzero"`
 	HoldsInvoice  bool                    `json:"holds_invoice,omitzero"`
 	DisputeStatus reconcile.DisputeStatus `json:"dispute_status,omitzero"`
+	Cause         reconcile.Cause         `json:"cause"`
+	Parcels       int64                   `json:"parcels,omitzero"`
 
 	History []findingChange `json:"history,omitzero"`
 }
@@ -78,23 +80,32 @@ func newFindingBody(f reconcile.Finding) findingBody {
 		TrackingNo: f.TrackingNo, Shop: f.Shop, OrderID: f.Order(), LabelID: f.LabelID, IntentID: f.IntentID,
 		Billed: amountBody(f.Billed), Expected: amountBody(f.Expected), Difference: amountBody(f.Difference),
 		Tax: amount(f.Tax), Credited: amount(f.Credited), Held: amount(f.Held()), HoldsInvoice: f.Held() == reconcile.HoldAll,
-		DisputeStatus: f.DisputeStatus(),
+		DisputeStatus: f.DisputeStatus(), Cause: f.CauseOrKind(), Parcels: f.Parcels,
+	}
+}
+
+var findingFilters = []string{
+	"carrier", "account", "invoice_no", "tracking_no", "shop", "order_id", "kind", "severity", "state", "group", "cause", "currency",
+}
+
+func (q *query) findingFilter() store.FindingFilter {
+	text := func(name string) string { return q.text(name, maxFinanceFilter) }
+	return store.FindingFilter{
+		Carrier: text("carrier"), Account: text("account"), InvoiceNo: text("invoice_no"), TrackingNo: text("tracking_no"),
+		Shop: text("shop"), OrderID: text("order_id"), Kind: q.oneOf("kind", "the kind of finding", report.Kinds()...),
+		Severity: q.oneOf("severity", "the finding's severity", "error", "warning", "info"),
+		State:    strings.ToLower(text("state")), Sort: strings.ToLower(text("sort")), Paging: q.financePaging(),
+		Group: strings.ToLower(text("group")), Cause: text("cause"), Currency: strings.ToUpper(text("currency")),
 	}
 }
 
 // listFindings is GET /v1/findings.
 func (a *api) listFindings(w http.ResponseWriter, r *request) error {
-	q, err := readQuery(r.URL, "findings", "carrier", "account", "invoice_no", "tracking_no", "shop", "order_id", "kind", "severity", "state", "sort")
+	q, err := readQuery(r.URL, "findings", slices.Concat(findingFilters, []string{"sort"})...)
 	if err != nil {
 		return err
 	}
-	text := func(name string) string { return q.text(name, maxFinanceFilter) }
-	filter := store.FindingFilter{
-		Carrier: text("carrier"), Account: text("account"), InvoiceNo: text("invoice_no"), TrackingNo: text("tracking_no"),
-		Shop: text("shop"), OrderID: text("order_id"), Kind: q.oneOf("kind", "the kind of finding", report.Kinds()...),
-		Severity: q.oneOf("severity", "the finding's severity", "error", "warning", "info"),
-		State:    strings.ToLower(text("state")), Sort: strings.ToLower(text("sort")), Paging: q.financePaging(),
-	}
+	filter := q.findingFilter()
 	if q.err != nil {
 		return q.err
 	}

@@ -4,7 +4,9 @@ import (
 	"net/http"
 
 	"waybill/internal/finance"
+	"waybill/reconcile"
 	"waybill/reconcile/invoice"
+	"waybill/reconcile/report"
 	"waybill/reconcile/store"
 )
 
@@ -116,6 +118,20 @@ type bucketBody struct {
 	Cents  int64  `json:"cents"`
 }
 
+type causeBody struct {
+	Cause        reconcile.Cause `json:"cause"`
+	Title        string          `json:"title"`
+	Count        int64           `json:"count"`
+	Cents        int64           `json:"cents"`
+	RoutineCount int64           `json:"routine_count"`
+	RoutineCents int64           `json:"routine_cents"`
+	FindingID    string          `json:"finding_id,omitzero"`
+}
+
+func newCauseBody(c reconcile.CauseTotal) causeBody {
+	return causeBody{c.Cause, report.CauseTitle(c.Cause), c.Count, c.Cents, c.Routine.Count, c.Routine.Cents, c.FindingID}
+}
+
 type invoiceDetailBody struct {
 	Invoice       invoiceBody       `json:"invoice"`
 	Buckets       []bucketBody      `json:"buckets"`
@@ -125,6 +141,8 @@ type invoiceDetailBody struct {
 	Holds         []findingBody     `json:"holds"`
 	HoldCount     int               `json:"hold_count"`
 	Payments      []paymentBody     `json:"payments"`
+	QuotedCents   *int64            `json:"quoted_cents,omitzero"`
+	Causes        []causeBody       `json:"causes"`
 }
 
 // invoice is GET /v1/invoices/{invoice_id}.
@@ -139,6 +157,7 @@ func (a *api) invoice(w http.ResponseWriter, r *request) error {
 		RepeatedLines: d.Content.Repeated.Count, RepeatedCents: d.Content.Repeated.Cents,
 		Files: bodies(d.Content.Files, newInvoiceFileBody), Payments: bodies(d.Payments, newPaymentBody),
 		Holds: bodies(d.Holds.Findings, newFindingBody), HoldCount: len(d.Holds.Findings) + d.Holds.More,
+		QuotedCents: d.QuotedCents(), Causes: bodies(d.Content.Causes, newCauseBody),
 	})
 }
 

@@ -37,7 +37,8 @@ const CreditedWithoutAmount = `(
 // Credit marks a finding as settled by its credits. It keeps the dispute, which applies again after [Uncredit].
 func Credit(ctx context.Context, tx pgx.Tx, id, actor, why string) error {
 	_, err := tx.Exec(ctx, `
-		UPDATE findings SET state = 'credited', cleared_on = NULL, cleared_from = NULL, written_off_on = NULL WHERE finding_id = $1`, id)
+		UPDATE findings SET state = 'credited', cleared_on = NULL, cleared_from = NULL, written_off_on = NULL, dormant = false
+		WHERE finding_id = $1`, id)
 	if err != nil {
 		return err
 	}

@@ -147,15 +147,23 @@ func (d *date) ScanDate(v pgtype.Date) error {
 
 // Change gives a finding a new state, which covers its current amount, and appends to its history.
 func Change(ctx context.Context, tx pgx.Tx, f reconcile.Finding, to reconcile.State, actor, why string) error {
+	return ChangeAll(ctx, tx, []string{f.ID}, []int64{f.Stake().Amount()}, to, false, actor, why)
+}
+
+// ChangeAll is [Change] for many findings and the amounts of their stakes. A write-off takes effect on the latest day
+// that has been reconciled, so that the accruals of earlier days stay as they were.
+func ChangeAll(ctx context.Context, tx pgx.Tx, ids []string, cents []int64, to reconcile.State, writeOff bool, actor, why string) error {
 	_, err := tx.Exec(ctx, `
-		UPDATE findings
-		SET state = $2, decided_cents = $3, cleared_on = NULL, cleared_from = NULL, written_off_on = NULL, dormant = false,
-			disputed_on = CASE $2 WHEN 'disputed' THEN coalesce(disputed_on, (now() AT TIME ZONE 'UTC')::date) END
-		WHERE finding_id = $1`, f.ID, to, f.Stake().Amount())
-	if err != nil {
-		return err
-	}
-	return Note(ctx, tx, f.ID, to, actor, why)
+		WITH reconciled AS MATERIALIZED (SELECT carrier, max(as_of) AS as_of FROM reconcile_runs GROUP BY 1), changed AS (
+			UPDATE findings f
+			SET state = $3, decided_cents = d.cents, cleared_on = NULL, cleared_from = NULL, dormant = false,
+				disputed_on = CASE $3 WHEN 'disputed' THEN coalesce(disputed_on, (now() AT TIME ZONE 'UTC')::date) END,
+				written_off_on = CASE WHEN $4 THEN greatest(last_seen, (SELECT as_of FROM reconciled WHERE carrier = f.carrier)) END
+			FROM unnest($1::text[], $2::bigint[]) AS d (id, cents)
+			WHERE finding_id = d.id
+		)
+		INSERT INTO finding_changes (finding_id, state, actor, why) SELECT unnest($1::text[]), $3, $5, $6`, ids, cents, to, writeOff, actor, why)
+	return err
 }
 
 // Suspend opens a finding that exceeds its decision, and keeps the decision for when it no longer does.

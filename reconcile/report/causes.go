@@ -1,0 +1,58 @@
+package report
+
+import (
+	"cmp"
+
+	"waybill/reconcile"
+)
+
+var causeTitles = map[reconcile.Cause]string{
+	reconcile.CauseRate:        "Higher base rate",
+	reconcile.CauseFuel:        "Fuel surcharge",
+	reconcile.CauseResidential: "Residential address",
+	reconcile.CauseArea:        "Remote or extended area",
+	reconcile.CauseWeight:      "Corrected weight or size",
+	reconcile.CauseAddress:     "Address correction",
+	reconcile.CauseReturn:      "Return to sender",
+	reconcile.CauseCorrection:  "Other corrections",
+	reconcile.CauseSeveral:     "Several causes",
+	reconcile.CauseCredit:      "Credits and refunds",
+	reconcile.CauseBeforeSince: "Shipped before the start date",
+}
+
+// CauseTitle returns the display name of a cause. It may contain text from an invoice file.
+func CauseTitle(c reconcile.Cause) string {
+	if name, ok := c.Surcharge(); ok {
+		return "Surcharge: " + cmp.Or(clean(name), "unnamed")
+	}
+	return cmp.Or(causeTitles[c], Title(reconcile.Kind(c)))
+}
+
+var groupTitles = map[reconcile.ReviewGroup]string{
+	reconcile.BillingErrors: "Billing errors",
+	reconcile.Corrections:   "Carrier's corrections",
+	reconcile.HigherPrices:  "Prices above the quote",
+	"credit":                "Credits without a charge",
+}
+
+// GroupTitle returns the display name of a review group.
+func GroupTitle(g reconcile.ReviewGroup) string {
+	return cmp.Or(groupTitles[g], CauseTitle(reconcile.Cause(g)))
+}
+
+// groupAdvice covers the groups that are no kind, and the kinds whose own advice does not suit a review.
+var groupAdvice = map[reconcile.ReviewGroup]string{
+	reconcile.BillingErrors: "Dispute these charges, because they repeat another charge or are for labels that you did not use.",
+	reconcile.Corrections:   "Check the largest against your own weights and addresses, dispute any that are wrong, and acknowledge the rest.",
+	reconcile.HigherPrices:  "Compare these prices with your contract, and dispute those that you did not agree to.",
+	"credit":                "Allocate each credit to the findings that it refunds, or keep it as a rebate.",
+	"billed_no_label":       "Acknowledge these parcels if they were shipped outside Waybill, and dispute any that are not yours.",
+	"never_billed":          "Check for a missing invoice, void the labels that were not used, and write off the rest.",
+	"invoice_level_charge":  "These fees are above their limit, so check them against your contract.",
+	"tax_or_duty":           "These amounts are above their limit, so check them against the shipments' documents.",
+}
+
+// GroupAdvice says what to do about the findings of a review group.
+func GroupAdvice(g reconcile.ReviewGroup) string {
+	return cmp.Or(groupAdvice[g], guideTo(reconcile.Kind(g)).action)
+}
