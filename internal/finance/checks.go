@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/internal/finance/ledger"
+	"waybill/reconcile"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/invoice"
 )
@@ -108,15 +109,29 @@ func (c *closing) checkUnpricedLabels(context.Context) (warnings []Warning, _ er
 
 // checkOpenFindings counts stored findings, because a person cannot review one that has cleared since the month ended.
 func (c *closing) checkOpenFindings(ctx context.Context) ([]Warning, error) {
-	var n int
-	err := c.db.QueryRow(ctx, `
-		SELECT count(*) FROM findings
+	// A hold on a whole invoice moves no cost, so it is not in the sum.
+	rows, _ := c.db.Query(ctx, `
+		SELECT currency, count(*), coalesce(sum(hold_cents) FILTER (WHERE hold_cents < $2), 0) FROM findings
 		WHERE `+needsReview+` AND NOT `+isUnread+` AND kind <> 'invoice_expected_missing'
 			AND NOT (kind = 'billed_no_label' AND billed_cents < 0) -- It is listed as an unallocated credit.
-			AND (invoice_date > `+day("$1")+`) IS NOT TRUE`,
-		int32(c.month.LastDay())).Scan(&n)
+			AND (invoice_date > `+day("$1")+`) IS NOT TRUE
+		GROUP BY 1 ORDER BY 1`, int32(c.month.LastDay()), int64(reconcile.HoldAll))
+	var n, count int
+	var cents int64
+	var currency string
+	var withheld []string
+	_, err := pgx.ForEachRow(rows, []any{&currency, &count, &cents}, func() error {
+		if n += count; cents > 0 {
+			withheld = append(withheld, amount(cents, currency))
+		}
+		return nil
+	})
+	problem := counted(n, "finding still needs review.", "findings still need review.")
+	if len(withheld) > 0 {
+		problem += fmt.Sprintf(" The withheld amount is %s.", strings.Join(withheld, " and "))
+	}
 	return warnIf(n > 0, Warning{
-		"open_findings", counted(n, "finding still needs review.", "findings still need review."),
+		"open_findings", problem,
 		"Acknowledge, dispute or write off each finding. Otherwise its amount stays withheld, and a later decision becomes an adjustment.",
 	}), err
 }

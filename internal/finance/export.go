@@ -34,7 +34,7 @@ func WriteInvoices(w io.Writer, invoices []store.Invoice) error {
 }
 
 // InvoiceStatus is "withdrawn", "prepaid", "open" (something is left to pay), "credit" (the carrier owes
-// money), "held" (only a held amount is left) or "settled".
+// money), "held" (only a held amount is left, which may have been paid) or "settled".
 func InvoiceStatus(i store.Invoice) string {
 	switch {
 	case i.Withdrawn:

@@ -29,7 +29,7 @@ var (
 
 // Confirmations accept payments that are probably mistakes.
 type Confirmations struct {
-	// Overpay accepts an amount beyond the remaining balance.
+	// Overpay accepts an amount beyond the invoice's unpaid total.
 	Overpay bool
 	// Early accepts a date more than [MaxEarlyDays] before the invoice's.
 	Early bool
@@ -68,9 +68,14 @@ func referenceTaken(by Payment) error {
 // check refuses a payment that does not suit its invoice, unless a person has confirmed it.
 func (p Payment) check(i store.Invoice, confirmed Confirmations) error {
 	left := fmt.Sprintf("invoice %s has %s left to pay", i.InvoiceNo, amount(i.ToPayCents, i.Currency))
+	if i.UnpaidCents() > max(i.ToPayCents, 0) {
+		left += fmt.Sprintf(" (%s including the withheld amount)", amount(i.UnpaidCents(), i.Currency))
+	}
 	within := func(balance int64) bool { return p.Cents >= min(balance, 0) && p.Cents <= max(balance, 0) }
+	// Paying the exact total releases any credit that was deducted from the invoice.
+	inFull := i.PaidCents == 0 && p.Cents == i.TotalCents-i.RecordedCents
 	// A refund may also take back credit that has been applied to other invoices.
-	due := within(i.ToPayCents) || p.Cents < 0 && within(i.PayCents-i.PaidCents)
+	due := within(i.ToPayCents) || within(i.UnpaidCents()) || inFull || p.Cents < 0 && within(i.PayCents-i.PaidCents)
 	var doubt error
 	switch {
 	case i.Prepaid:

@@ -45,7 +45,7 @@ func planImport(im *PaymentImport, invoices invoiceIndex, stored []Payment) {
 		i := cmp.Or(invoices.byID[id], &store.Invoice{Withdrawn: true})
 		row.NoInvoice = i.Withdrawn
 		if row.Outcome == RowReverses {
-			i.PaidCents, i.ToPayCents = i.PaidCents-row.Cents, i.ToPayCents+row.Cents
+			*i = i.After(-row.Cents, 0)
 		}
 		if row.Outcome != RowNew || row.Reversal != nil {
 			continue
@@ -127,10 +127,10 @@ func (b runningBalances) pay(i *store.Invoice, row PaymentRow) (err error) {
 		back = min(max(excess, i.CreditAppliedCents), 0)
 	}
 	b.returned[account] -= back
-	i.CreditAppliedCents, i.ToPayCents = i.CreditAppliedCents-back, i.ToPayCents+back
+	*i = i.After(0, -back)
 	if !row.Exported {
 		err = row.check(*i, Confirmations{})
 	}
-	i.PaidCents, i.ToPayCents = i.PaidCents+row.Cents, i.ToPayCents-row.Cents
+	*i = i.After(row.Cents, 0)
 	return err
 }

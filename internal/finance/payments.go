@@ -65,7 +65,7 @@ type NewPayment struct {
 	Reference string
 	// Difference records a [Payment.Difference]. It can never exceed the remaining balance.
 	Difference bool
-	// Overpay accepts an amount beyond the remaining balance.
+	// Overpay accepts an amount beyond the invoice's unpaid total.
 	Overpay bool
 	// Early accepts a date more than [MaxEarlyDays] before the invoice's.
 	Early bool
@@ -109,9 +109,15 @@ func (b Books) Pay(ctx context.Context, n NewPayment) (p Payment, created bool, 
 	return p, created && err == nil, err
 }
 
-// PayThrough records that a carrier's invoices up to a day were paid as approved, each on its due date or
+// openingReference marks the payments of [Books.PayThrough].
+const openingReference = "opening balance"
+
+// PayThrough records that a carrier's invoices up to a day were paid in full, each on its due date or
 // today if that is earlier. It is for invoices from before payments were recorded, and skips those that
 // have one. Credit notes get negative payments, so that they do not offset later invoices.
+//
+// The payments include withheld amounts, so that no later decision makes an invoice payable. A repeat completes an
+// invoice whose opening payment is less than its total.
 func (b Books) PayThrough(ctx context.Context, carrierName string, last invoice.Date, by Signature) (recorded []Payment, err error) {
 	if err := b.resolve(ctx, &carrierName); err != nil {
 		return nil, err
@@ -125,12 +131,17 @@ func (b Books) PayThrough(ctx context.Context, carrierName string, last invoice.
 		if err != nil || len(invoices) == 0 {
 			return cmp.Or(err, invalid("carrier %.60q has no invoice up to %s", carrierName, last))
 		}
+		earlier, err := payments(ctx, tx, `p.carrier = $1 AND p.reference = $2 AND r.payment_id IS NULL`, carrierName, openingReference)
+		if err != nil {
+			return err
+		}
 		for _, i := range slices.Backward(invoices) {
-			owed := i.PayCents - i.RecordedCents
-			if owed == 0 || i.PaidCents != 0 {
+			owed := i.TotalCents - i.RecordedCents - i.PaidCents
+			incomplete := owed > 0 && slices.ContainsFunc(earlier, func(p Payment) bool { return p.Canonical() == i.Canonical() })
+			if owed == 0 || i.Prepaid || i.Withdrawn || i.PaidCents != 0 && !incomplete {
 				continue
 			}
-			p := Payment{InvoiceKey: i.InvoiceKey, Cents: owed, PaidOn: min(cmp.Or(i.Due, i.Date), today), Reference: "opening balance", Signature: by}
+			p := Payment{InvoiceKey: i.InvoiceKey, Cents: owed, PaidOn: min(cmp.Or(i.Due, i.Date), today), Reference: openingReference, Signature: by}
 			if err := insertPayment(ctx, tx, &p, nil, audit.Pay); err != nil {
 				return err
 			}

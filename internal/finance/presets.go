@@ -15,7 +15,8 @@ import (
 const DefaultTaxRate = "Tax Exempt"
 
 // preset is the journal import format of an accounting program. Each was checked against the program's
-// documentation only, and not by importing a file.
+// documentation only, and not by importing a file. The vendors' own templates were not available. No source confirmed
+// Xero's code 800, the row limits of QuickBooks and NetSuite, or that NetSuite maps Line Memo by itself.
 type preset struct {
 	program string
 	header  []string
@@ -30,6 +31,8 @@ type preset struct {
 
 var presets = map[string]preset{
 	// https://help.xero.com/nz/ManualJournalsImport and https://help.xero.com/nz/Q_Accruals_ARAP
+	// The length of a code is from https://support.jetconvert.com/portal/en/kb/articles/chart-of-accounts.
+	// The asterisks in the header follow several open-source exporters.
 	"xero": {
 		program: "Xero", maxRows: 300, oneCurrency: true,
 		header: []string{
@@ -45,14 +48,16 @@ var presets = map[string]preset{
 			return ""
 		},
 		row: func(v *voucher, l voucherLine, o ExportOptions) []string {
-			// Xero makes one journal of all rows with the same narration and date.
+			// Xero makes one journal of all rows with the same narration and date. The month has its name, because
+			// the order of a numeric date depends on the organisation's region.
 			return []string{
-				spreadsheet.Text(v.number + " " + v.title), v.day("02/01/2006"), spreadsheet.Text(l.description), spreadsheet.Text(l.code),
+				spreadsheet.Text(v.number + " " + v.title), v.day("2 Jan 2006"), spreadsheet.Text(l.description), spreadsheet.Text(l.code),
 				cmp.Or(o.TaxRate, DefaultTaxRate), v.amount(l.cents), "", "", "", "",
 			}
 		},
 	},
 	// https://quickbooks.intuit.com/learn-support/en-au/help-article/import-export-files/import-journal-entries-quickbooks-online/L4tQBwbs7_AU_en_AU
+	// and https://support.transactionpro.com/kb/article/492-journal-entry-import-fields-for-transaction-pro-online/
 	"quickbooks": {
 		program: "QuickBooks Online", maxRows: 1000,
 		header: []string{"Journal No.", "Journal Date", "Account Name", "Debits", "Credits", "Description", "Name", "Currency"},
@@ -70,6 +75,7 @@ var presets = map[string]preset{
 		},
 	},
 	// https://docs.oracle.com/en/cloud/saas/netsuite/ns-online-help/section_1534492737.html
+	// and https://spreadsheetbroccoli.com/platforms/netsuite/import-journal-entry-guide
 	"netsuite": {
 		program: "NetSuite", maxRows: 25_000,
 		header:  []string{"External ID", "Date", "Currency", "Memo", "Account", "Debit", "Credit", "Line Memo", "Name"},

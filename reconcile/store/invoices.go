@@ -9,6 +9,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/reconcile"
+	"waybill/reconcile/internal/payable"
 	"waybill/reconcile/internal/record"
 	"waybill/reconcile/invoice"
 )
@@ -25,7 +26,8 @@ type Invoice struct {
 	// PayCents is the approved amount. With HoldCents, it adds up to TotalCents.
 	TotalCents, PayCents, HoldCents int64
 
-	// ToPayCents is the remaining balance: PayCents less PaidCents and CreditAppliedCents. See [reconcile.Payable].
+	// ToPayCents is the remaining balance: PayCents less PaidCents and CreditAppliedCents. Paying a withheld amount
+	// does not make it negative.
 	PaidCents, CreditAppliedCents, ToPayCents int64
 	// RecordedCents is the part of CreditAppliedCents that has no invoice line.
 	RecordedCents int64
@@ -43,8 +45,19 @@ type Invoice struct {
 func (i Invoice) payable() reconcile.Payable {
 	return reconcile.Payable{
 		InvoiceKey: i.InvoiceKey, Date: i.Date, Prepaid: i.Prepaid, Total: i.TotalCents, Credited: i.credited, Recorded: i.RecordedCents, Paid: i.PaidCents,
+		Held: i.HoldCents, CreditApplied: i.CreditAppliedCents,
 	}
 }
+
+// After returns the invoice's balance after a further payment and further applied credit. Both may be negative.
+func (i Invoice) After(paid, credit int64) Invoice {
+	i.PaidCents, i.CreditAppliedCents = i.PaidCents+paid, i.CreditAppliedCents+credit
+	i.ToPayCents = payable.Owed(i.payable())
+	return i
+}
+
+// UnpaidCents returns the remaining balance including the withheld amount, which is what the carrier still asks for.
+func (i Invoice) UnpaidCents() int64 { return i.TotalCents - i.PaidCents - i.CreditAppliedCents }
 
 // InvoiceFilter selects invoices. Empty fields match everything.
 type InvoiceFilter struct {
@@ -61,7 +74,7 @@ type InvoiceTotal struct {
 	Currency string
 	Invoices int64
 	// PayCents + HoldCents is TotalCents. PaidCents includes prepaid postage.
-	TotalCents, PayCents, HoldCents, PaidCents, ToPayCents int64
+	TotalCents, PayCents, HoldCents, PaidCents, ToPayCents, CreditAppliedCents int64
 }
 
 // invoiceRow is a row of invoiceQuery. Its HoldCents is only the sum that findings hold from the invoice's lines.
@@ -142,7 +155,7 @@ func (s *Store) settledInvoices(ctx context.Context, f InvoiceFilter) ([]Invoice
 	offsets := reconcile.Offsets(payables)
 	for n, p := range payables {
 		i := &all[n]
-		i.PayCents, i.HoldCents, i.PaidCents, i.CreditAppliedCents, i.ToPayCents = p.Approved(), p.Held, p.Paid, p.CreditApplied, p.ToPay()
+		i.PayCents, i.HoldCents, i.PaidCents, i.CreditAppliedCents, i.ToPayCents = p.Approved(), p.Held, p.Paid, p.CreditApplied, payable.Owed(*p)
 	}
 	slices.SortFunc(all, func(a, b Invoice) int { return cmp.Or(cmp.Compare(b.Date, a.Date), cmp.Compare(b.id, a.id)) })
 	return slices.DeleteFunc(all, func(i Invoice) bool { return !f.matches(i) }), offsets, nil
@@ -172,6 +185,7 @@ func (s *Store) InvoicesWithTotals(ctx context.Context, f InvoiceFilter) (Page[I
 		byCurrency[i.Currency] = InvoiceTotal{
 			Currency: i.Currency, Invoices: t.Invoices + 1, TotalCents: t.TotalCents + i.TotalCents, PayCents: t.PayCents + i.PayCents,
 			HoldCents: t.HoldCents + i.HoldCents, PaidCents: t.PaidCents + i.PaidCents, ToPayCents: t.ToPayCents + i.ToPayCents,
+			CreditAppliedCents: t.CreditAppliedCents + i.CreditAppliedCents,
 		}
 	}
 	totals := slices.SortedFunc(maps.Values(byCurrency), func(a, b InvoiceTotal) int { return cmp.Compare(a.Currency, b.Currency) })

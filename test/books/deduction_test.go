@@ -16,6 +16,11 @@ func (o *owed) approved() int64 { return o.invoice.total() - o.held }
 
 func (o *owed) toPay() int64 { return o.approved() - o.paid - o.recorded - o.deducted }
 
+// withheldButPaid is the part of the withheld amount that payments and deductions cover.
+func (o *owed) withheldButPaid() int64 {
+	return min(o.held, max(o.paid+max(o.deducted, 0)-max(o.approved()-o.recorded, 0), 0))
+}
+
 // spare is credit that the carrier has granted, or a payment beyond what it asked for.
 func (o *owed) spare() int64 {
 	asked, settled := o.approved()-o.recorded, o.paid+max(o.deducted, 0)

@@ -51,10 +51,14 @@ func (p *play) checkIdentities(t *truth, r report) {
 		held.add(-c.cents("amount_claimed"), c["currency"]+" "+c.shipment())
 		require.GreaterOrEqual(p.t, held[c["currency"]+" "+c.shipment()], int64(0), "%s: claims exceed the hold: %v", p.today, c)
 	}
+	withheldButPaid := make(map[string]int64)
+	for _, o := range t.invoices {
+		withheldButPaid[o.invoice.key()] = o.withheldButPaid()
+	}
 	for _, i := range r.invoices {
 		require.Equal(p.t, i.billed(), i.cents("pay")+i.cents("hold"), "%s: %v", p.today, i)
 		require.GreaterOrEqual(p.t, i.cents("hold"), int64(0), "%s: %v", p.today, i)
-		require.Equal(p.t, i.cents("pay")-i.cents("paid")-i.cents("credit_applied"), i.cents("to_pay"), "%s: %v", p.today, i)
+		require.Equal(p.t, i.cents("pay")-i.cents("paid")-i.cents("credit_applied")+withheldButPaid[i.key("carrier", "account", "currency", "invoice_date")], i.cents("to_pay"), "%s: %v", p.today, i)
 		fromInvoices.add(i.cents("hold"), i.key("carrier", "currency"), "held")
 	}
 	for _, o := range t.invoices {
@@ -62,7 +66,7 @@ func (p *play) checkIdentities(t *truth, r report) {
 	}
 	p.requireAmounts(fromInvoices, fromBalances, "balances differ from invoices")
 	for _, o := range t.invoices {
-		fromInvoices.add(-o.recorded, o.invoice.account.carrier, o.invoice.account.currency, "to_pay")
+		fromInvoices.add(o.withheldButPaid()-o.recorded, o.invoice.account.carrier, o.invoice.account.currency, "to_pay")
 	}
 	for _, i := range r.invoices {
 		key := i.key("carrier", "currency")
@@ -109,7 +113,7 @@ func (t *truth) invoiceAmounts() amounts {
 		want.add(o.approved(), key, "approved")
 		want.add(o.paid, key, "paid")
 		want.add(o.recorded+o.deducted, key, "credit_applied")
-		want.add(o.toPay(), key, "to_pay")
+		want.add(o.toPay()+o.withheldButPaid(), key, "to_pay")
 	}
 	return want
 }

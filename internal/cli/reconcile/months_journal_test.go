@@ -83,17 +83,17 @@ func TestJournalPresets(t *testing.T) {
 	require.Equal(t, frozen, b.must("journal", "2026-03"))
 
 	require.Equal(t, `*Narration,*Date,Description,*AccountCode,*TaxRate,*Amount,TrackingName1,TrackingOption1,TrackingName2,TrackingOption2
-WB-2026-03-1 sim 2026-03 (opening),28/02/2026,"accrual, sim, account SIM-1",6100,No VAT,10.00,,,,
-WB-2026-03-1 sim 2026-03 (opening),28/02/2026,"accrual, sim, account SIM-1",2150,No VAT,-10.00,,,,
-WB-2026-03-2 sim 2026-03,31/03/2026,"invoice, sim, account SIM-1",6100,No VAT,14.00,,,,
-WB-2026-03-2 sim 2026-03,31/03/2026,"invoice, sim, account SIM-1",2000,No VAT,-34.00,,,,
-WB-2026-03-2 sim 2026-03,31/03/2026,"invoice, sim, account SIM-1, shop =outlet",6100,No VAT,20.00,,,,
-WB-2026-03-2 sim 2026-03,31/03/2026,"hold, sim, account SIM-1",1400,No VAT,4.00,,,,
-WB-2026-03-2 sim 2026-03,31/03/2026,"hold, sim, account SIM-1",6100,No VAT,-4.00,,,,
-WB-2026-03-2 sim 2026-03,31/03/2026,"accrual, sim, account SIM-1",6100,No VAT,-10.00,,,,
-WB-2026-03-2 sim 2026-03,31/03/2026,"accrual, sim, account SIM-1",2150,No VAT,10.00,,,,
-WB-2026-03-2 sim 2026-03,31/03/2026,"payment, sim, account SIM-1",2000,No VAT,30.00,,,,
-WB-2026-03-2 sim 2026-03,31/03/2026,"payment, sim",1090,No VAT,-30.00,,,,
+WB-2026-03-1 sim 2026-03 (opening),28 Feb 2026,"accrual, sim, account SIM-1",6100,No VAT,10.00,,,,
+WB-2026-03-1 sim 2026-03 (opening),28 Feb 2026,"accrual, sim, account SIM-1",2150,No VAT,-10.00,,,,
+WB-2026-03-2 sim 2026-03,31 Mar 2026,"invoice, sim, account SIM-1",6100,No VAT,14.00,,,,
+WB-2026-03-2 sim 2026-03,31 Mar 2026,"invoice, sim, account SIM-1",2000,No VAT,-34.00,,,,
+WB-2026-03-2 sim 2026-03,31 Mar 2026,"invoice, sim, account SIM-1, shop =outlet",6100,No VAT,20.00,,,,
+WB-2026-03-2 sim 2026-03,31 Mar 2026,"hold, sim, account SIM-1",1400,No VAT,4.00,,,,
+WB-2026-03-2 sim 2026-03,31 Mar 2026,"hold, sim, account SIM-1",6100,No VAT,-4.00,,,,
+WB-2026-03-2 sim 2026-03,31 Mar 2026,"accrual, sim, account SIM-1",6100,No VAT,-10.00,,,,
+WB-2026-03-2 sim 2026-03,31 Mar 2026,"accrual, sim, account SIM-1",2150,No VAT,10.00,,,,
+WB-2026-03-2 sim 2026-03,31 Mar 2026,"payment, sim, account SIM-1",2000,No VAT,30.00,,,,
+WB-2026-03-2 sim 2026-03,31 Mar 2026,"payment, sim",1090,No VAT,-30.00,,,,
 `, export("--preset=xero", "--tax-rate=No VAT"))
 
 	netSuite := export("--preset=netsuite", "--detail")

@@ -19,7 +19,7 @@ func TestPayments(t *testing.T) {
 	b.run("--rules=" + b.rulesFile("carriers: {sim: {payment_days: 7}}"))
 	require.Equal(t, []string{"2026-03-16 open"}, b.columns(b.must("invoices"), "due_date", "status"))
 	for says, args := range map[string][]string{
-		"has 10.00 USD left to pay, not 14.00 USD": {"I1", "--amount=14"},
+		"has 10.00 USD left to pay (14.00 USD including the withheld amount), not 14.01 USD": {"I1", "--amount=14.01"},
 		"not -1.00 USD":          {"I1", "--amount=-1"},
 		"must not be zero":       {"I1", "--amount=0"},
 		"--amount":               {"I1", "--amount=1.005"},
@@ -33,24 +33,24 @@ func TestPayments(t *testing.T) {
 
 	var clerks sync.WaitGroup
 	for n := range 4 {
-		clerks.Go(func() { b.command("payments", "record", "i-1", "--amount=6", fmt.Sprint("--reference=run ", n)) })
+		clerks.Go(func() { b.command("payments", "record", "i-1", "--amount=8", fmt.Sprint("--reference=run ", n)) })
 	}
 	clerks.Wait()
-	require.Equal(t, []string{"I1 4.00 4.00"}, b.owed(), "only one payment fits")
+	require.Equal(t, []string{"I1 4.00 2.00"}, b.owed(), "only one payment fits")
 	for range 2 {
-		b.must("payments", "record", "I1", "--amount=4", "--reference=rest")
+		b.must("payments", "record", "I1", "--amount=2", "--reference=rest")
 	}
 	require.Contains(t, b.command("payments", "record", "I1", "--amount=3", "--reference=REST").stderr, "already has this reference")
 	require.Equal(t, []string{"held"}, b.columns(b.must("invoices"), "status"))
 
 	b.must("payments", "record", "I1", "--amount=5", "--reference=too much", "--overpay")
-	require.Equal(t, []string{"I1 4.00 -5.00"}, b.owed())
+	require.Equal(t, []string{"I1 4.00 -1.00"}, b.owed())
 	b.must("payments", "record", "I1", "--amount=-5", "--reference=refund")
 	id := testdb.Value[string](t, b.pool, `SELECT payment_id::text FROM invoice_payments WHERE reference = 'rest'`)
 	for range 2 {
 		b.must("payments", "reverse", id, "--why=it bounced")
 	}
-	require.Equal(t, []string{"I1 4.00 4.00"}, b.owed())
+	require.Equal(t, []string{"I1 4.00 2.00"}, b.owed())
 	require.Contains(t, b.must("payments", "list"), id+"\treversed\t")
 	require.Equal(t, 5, b.count("audit_log WHERE action LIKE 'payment.%'"))
 }

@@ -17,7 +17,7 @@ import (
 type importPaymentsCommand struct {
 	File        string        `arg:"" help:"A CSV file or XLSX workbook with the columns invoice_no, amount, date and reference. At most 50,000 rows and 32 MiB."`
 	Preview     bool          `help:"Check the file and list what each row would do, but record nothing."`
-	Overpay     bool          `help:"Accept amounts above an invoice's remaining balance."`
+	Overpay     bool          `help:"Accept amounts above an invoice's unpaid total."`
 	Early       bool          `help:"Accept dates more than 60 days before the invoice's."`
 	DateOrder   string        `placeholder:"ORDER" help:"day-first or month-first, for a file whose dates are ambiguous."`
 	DecimalMark string        `placeholder:"MARK" help:"point or comma, for a file whose amounts are ambiguous."`

@@ -39,7 +39,7 @@ type paymentsCommand struct {
 	Export     exportPaymentsCommand  `cmd:"" help:"Print payments as CSV, in the format that import reads."`
 	List       listPaymentsCommand    `cmd:"" help:"List payments, oldest first."`
 	Reverse    reversePaymentCommand  `cmd:"" help:"Undo a payment or a difference that was recorded by mistake."`
-	Opening    openingPaymentsCommand `cmd:"" help:"Mark a carrier's older invoices as paid, when you start to record payments."`
+	Opening    openingPaymentsCommand `cmd:"" help:"Mark a carrier's older invoices as paid in full, when you start to record payments."`
 }
 
 // entryFlags are what a payment and a difference have in common.
@@ -55,7 +55,7 @@ type entryFlags struct {
 type recordPaymentCommand struct {
 	Amount    string     `required:"" placeholder:"30.00" help:"The amount in the invoice's currency. For a refund from the carrier, write --amount=-30.00."`
 	Reference string     `required:"" placeholder:"TEXT" help:"The bank's reference, which tells a repeat from a second payment."`
-	Overpay   bool       `help:"Accept an amount above the remaining balance."`
+	Overpay   bool       `help:"Accept an amount above the invoice's unpaid total, which includes any withheld amount."`
 	Why       string     `placeholder:"TEXT" help:"A note."`
 	Entry     entryFlags `embed:""`
 }
@@ -189,7 +189,7 @@ type openingPaymentsCommand struct {
 	Database databaseFlags `embed:""`
 }
 
-// Run records the approved amount of each invoice that has no payment yet.
+// Run records the total of each invoice that has no payment yet.
 func (c *openingPaymentsCommand) Run(p *command.Process, x *exit) error {
 	return x.with(p.Ctx, c.Database.withBooks(p.Ctx, func(b finance.Books) error {
 		last, err := invoice.ParseDate(c.Through)

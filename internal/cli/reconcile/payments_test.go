@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"waybill/reconcile/store"
 	"waybill/test/testdb"
 )
 
@@ -84,4 +85,72 @@ func TestDifferences(t *testing.T) {
 	b.refuses(difference("-0.04"), "does not fit")
 	b.must(difference("-0.03")...)
 	require.Equal(t, []string{"I1 0.00 0.00"}, b.owed())
+}
+
+// withHold has the invoices I1 of 140.00, of which 40.00 is withheld, and I2 of 100.00.
+func withHold(t *testing.T) *bundle {
+	t.Helper()
+	b := setup(t)
+	b.bill("I1", "2026-03-09", "invoice_level - 100.00", "freight UNKNOWN 40.00")
+	b.bill("I2", "2026-03-16", "invoice_level - 100.00")
+	b.run()
+	return b
+}
+
+func TestPayingInFullDoesNotLowerTheNextInvoice(t *testing.T) {
+	t.Parallel()
+	for name, pay := range map[string]func(b *bundle, number, amount string) []string{
+		"Singly": func(_ *bundle, number, amount string) []string {
+			return []string{"payments", "record", number, "--amount=" + amount, "--reference=" + amount, "--date=2026-03-20"}
+		},
+		"InAFile": func(b *bundle, number, amount string) []string {
+			return b.importArgs(paymentsHeader + number + "," + amount + ",2026-03-20," + amount + "\n")
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b := withHold(t)
+			b.refuses(pay(b, "I1", "140.01"), "100.00 USD left to pay (140.00 USD including the withheld amount)")
+			b.must(pay(b, "I1", "140.00")...)
+			b.refuses(pay(b, "I1", "40.00"), "has 0.00 USD left to pay, not")
+			require.Equal(t, []string{"0.00 100.00 open", "40.00 0.00 held"}, b.columns(b.must("invoices"), "held", "to_pay", "status"))
+			_, totals, err := store.New(b.pool).InvoicesWithTotals(t.Context(), store.InvoiceFilter{})
+			require.NoError(t, err)
+			require.EqualValues(t, 10000, totals[0].ToPayCents)
+			b.run()
+			require.Equal(t, []string{"0.00", "100.00"}, b.columns(b.reported("invoices.csv"), "to_pay"))
+
+			b.bill("CN", "2026-03-23", "adjustment UNKNOWN -40.00")
+			b.run()
+			require.Equal(t, []string{"CN 0.00 0.00", "I2 0.00 60.00", "I1 0.00 0.00"}, b.owed())
+			b.must(pay(b, "I2", "100.00")...)
+			require.Equal(t, []string{"CN 0.00 -40.00", "I2 0.00 0.00", "I1 0.00 0.00"}, b.owed())
+		})
+	}
+}
+
+func TestOpeningInvoiceNeverBecomesPayable(t *testing.T) {
+	t.Parallel()
+	for _, partly := range []bool{false, true} {
+		t.Run(fmt.Sprint("PartlyMarked=", partly), func(t *testing.T) {
+			t.Parallel()
+			b := withHold(t)
+			if partly {
+				b.must("payments", "record", "I1", "--amount=100", "--reference=opening balance")
+			}
+			b.must("payments", "record", "I2", "--amount=30", "--reference=first instalment")
+			for range 2 {
+				b.must("payments", "opening", "--carrier=sim", "--through=2026-03-31", "--why=paid")
+				require.Equal(t, []string{"I2 0.00 70.00", "I1 40.00 0.00"}, b.owed())
+			}
+			b.must("findings", "ack", testdb.Value[string](t, b.pool, `SELECT finding_id FROM findings WHERE hold_cents > 0`), "--why=ours")
+			require.Equal(t, []string{"I2 0.00 70.00", "I1 0.00 0.00"}, b.owed())
+		})
+	}
+}
+
+func TestChecklistGivesTheWithheldAmount(t *testing.T) {
+	t.Parallel()
+	got := withHold(t).command("close", "2026-03", "--preview")
+	require.Contains(t, got.stdout+got.stderr, "1 finding still needs review. The withheld amount is 40.00 USD.")
 }

@@ -78,7 +78,7 @@ func (c *Console) listInvoices(r *request) error {
 	}
 	var totals []invoiceTotal
 	for _, t := range list.Totals {
-		totals = append(totals, invoiceTotal{t, t.PayCents - t.PaidCents - t.ToPayCents})
+		totals = append(totals, invoiceTotal{t, t.CreditAppliedCents})
 	}
 	return c.render(r, "invoices", "Invoices", data{
 		"Page": list.Page, "Totals": totals, "Warnings": list.Caveats.Warnings(), "Billers": billers, "Accruals": accruals,

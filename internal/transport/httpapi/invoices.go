@@ -53,6 +53,8 @@ type invoiceTotalBody struct {
 	HoldCents  int64  `json:"hold_cents"`
 	PaidCents  int64  `json:"paid_cents"`
 	ToPayCents int64  `json:"to_pay_cents"`
+
+	CreditAppliedCents int64 `json:"-"`
 }
 
 var invoiceFilters = []string{"carrier", "account", "invoice_no", "from", "to", "open"}
