@@ -14,8 +14,8 @@ func (a *audit) postAfterPrice(l *Label, entries, priced []*entry) {
 		case slices.ContainsFunc(priced, func(p *entry) bool { return p.key == e.key }):
 		case sum(price).Cents < 0:
 			refunds = slices.Concat(refunds, price)
-		case e.billsAgain():
-			a.postBilledTwice(l, price, priced[0].key.InvoiceNo)
+		case e.billsAgain() && a.repeatsPrice(e, priced[0]):
+			a.postBilledTwice(l, price, priced[0])
 		default:
 			corrections = slices.Concat(corrections, price)
 		}
@@ -23,8 +23,8 @@ func (a *audit) postAfterPrice(l *Label, entries, priced []*entry) {
 		a.postReversals(l, e)
 		if l.usedAfterVoid() && sum(refunds).Cents < 0 {
 			a.credit(l, refunds, Adjusted, Finding{}).anyDate = true // The carrier may take this refund back.
-		} else {
-			a.postAdjustment(l, refunds, CreditUnexpected, Warning, CreditWithoutVoid)
+		} else if p := a.postAdjustment(l, refunds, CreditUnexpected, Warning, CreditWithoutVoid); !slices.ContainsFunc(refunds, refundsFreight) && !a.decided(p.finding.ID) {
+			p.finding.Severity = Info // A lower surcharge is underbilling.
 		}
 		a.postAdjustment(l, e.lines[classServiceCredit], CreditUnexpected, Info, CreditForService)
 		a.postAdjustment(l, e.lines[classChargeback], Chargeback, Error, ChargedLater)
@@ -32,13 +32,25 @@ func (a *audit) postAfterPrice(l *Label, entries, priced []*entry) {
 	a.postCustoms(l, entries)
 }
 
-// postBilledTwice questions a further charge for a parcel whose first charge is on the invoice firstOn.
-func (a *audit) postBilledTwice(l *Label, lines []*Charge, firstOn string) {
+func refundsFreight(c *Charge) bool { return c.Kind == invoice.Freight || c.Kind == invoice.VoidCredit }
+
+// repeatsPrice reports whether further freight is a double charge. Less than half of the first charge is a correction that
+// the carrier has printed as freight.
+func (a *audit) repeatsPrice(e, first *entry) bool {
+	return e.key.Currency != first.key.Currency || 2*sum(e.price()).Cents >= sum(first.price()).Cents ||
+		a.decided(aboutLines(BilledTwice, Error, OnAnotherInvoice, e.price()).ID)
+}
+
+// postBilledTwice questions a further charge for a parcel.
+func (a *audit) postBilledTwice(l *Label, lines []*Charge, first *entry) {
 	f := aboutLines(BilledTwice, Error, OnAnotherInvoice, lines).nothingExpected()
-	if f.OtherInvoiceNo = firstOn; firstOn == f.InvoiceNo {
+	switch f.OtherInvoiceNo = first.key.InvoiceNo; {
+	case f.OtherInvoiceNo == f.InvoiceNo:
 		f.Why = TwiceOnOneInvoice
+	case l.hasNumber(lines[0].OriginalTrackingNo) && !slices.ContainsFunc(first.price(), func(c *Charge) bool { return bare(c.TrackingNo) == bare(f.TrackingNo) }):
+		f.Why, f.Cause = UnderAnotherNumber, CauseReturn
 	}
-	a.question(l, lines, Duplicate, f, 0)
+	a.question(l, lines, Duplicate, f)
 }
 
 func (a *audit) postReversals(l *Label, e *entry) {
@@ -67,25 +79,21 @@ func (a *audit) postCorrections(l *Label, lines []*Charge, withPrice bool) {
 		a.postCorrections(l, without(lines, lines[i]), withPrice)
 		return
 	}
-	kind, bucket, why := LateAdjustment, Adjusted, CorrectedLater
+	kind := LateAdjustment
 	if withPrice {
 		kind = Adjustment
 	}
-	tolerated := a.toleratesAll(lines, l.Cost)
-	if tolerated {
-		kind, bucket, why = WithinTolerance, Tolerated, InsideTolerance
-	}
-	f := aboutLines(kind, Info, why, lines).nothingExpected()
+	f := aboutLines(kind, Info, CorrectedLater, lines).nothingExpected()
 	switch amount := sum(lines).Cents; {
-	case amount < 0:
-		a.credit(l, lines, bucket, f)
-	case amount == 0 && !tolerated:
-		a.approve(l, lines, bucket)
-	case tolerated, withPrice && !a.needsReview(lines, l.Cost):
-		a.post(l, lines, bucket, f)
+	case amount > 0:
+		f.Severity, f.Cause = Warning, causeOfLine(largest(lines))
+		a.postExcess(l, lines, Adjusted, f).late = !withPrice
+	case amount == 0:
+		a.approve(l, lines, Adjusted)
+	case a.toleratesAll(lines, l.Cost):
+		a.credit(l, lines, Tolerated, aboutLines(WithinTolerance, Info, InsideTolerance, lines).nothingExpected())
 	default:
-		f.Severity = Warning
-		a.question(l, lines, bucket, f, 0)
+		a.credit(l, lines, Adjusted, f)
 	}
 }
 
@@ -93,12 +101,18 @@ func (a *audit) postCorrections(l *Label, lines []*Charge, withPrice bool) {
 // charge, as opposed to the first half of a recalculation.
 func (a *audit) settlesCharge(l *Label, c *Charge, corrections []*Charge) bool {
 	return c.Amount.Cents < 0 && !slices.ContainsFunc(corrections, func(o *Charge) bool { return o.Kind == c.Kind && o.Amount.Cents > 0 }) &&
-		slices.ContainsFunc(a.postings, func(p *posting) bool { return p.label == l && p.questioned == -c.Amount.Cents })
+		slices.ContainsFunc(a.postings, func(p *posting) bool {
+			return p.label == l && (p.judged || p.questioned > 0) && p.excess == -c.Amount.Cents
+		})
 }
 
-// postUnknown posts a line that has no known kind.
+func aboutUnknown(c *Charge) Finding {
+	return aboutLine(UnknownCharge, Warning, ChargeUnknown, *c).nothingExpected()
+}
+
+// postUnknown keeps a decided [UnknownCharge] finding. Any other line without a known kind is a surcharge or an account fee.
 func (a *audit) postUnknown(l *Label, c *Charge) {
-	f := aboutLine(UnknownCharge, Warning, ChargeUnknown, *c).nothingExpected()
+	f := aboutUnknown(c)
 	if c.Amount.Cents == 0 {
 		a.post(l, []*Charge{c}, Unknown, f)
 		return

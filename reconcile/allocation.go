@@ -161,6 +161,9 @@ func (a *audit) allocate(al Allocation, charge *posting) {
 // listCredits lists the credits that a person can allocate.
 func (a *audit) listCredits() {
 	for _, p := range filter(a.postings, func(p *posting) bool { return p.isCredit && p.label == nil && p.amount < 0 && !p.refundsApproved }) {
+		if p.finding.Why == BeforeSince && p.lines[0].number() != "" && p.open == -p.amount {
+			continue // It corrects a parcel whose charges are approved.
+		}
 		tax := max(-p.tax.cents, 0)
 		a.Credits = append(a.Credits, Credit{ID: p.creditID(), Line: largest(p.lines), Cents: tax - p.amount, Tax: tax})
 	}

@@ -12,7 +12,7 @@ import (
 //
 // Billed - Credited always equals Approved + Held, and Held is never negative.
 type Balance struct {
-	Account, Currency string
+	Carrier, Account, Currency string
 	// TrackingNo is empty for the balance of an account.
 	TrackingNo string
 
@@ -53,10 +53,13 @@ func (a *audit) close() Verdict {
 	return a.Verdict
 }
 
-// bucketOf keeps tax and duty in their own bucket, whatever their treatment.
+// bucketOf keeps tax and duty in their own bucket, and so a correction that is withheld together with a price.
 func bucketOf(c *Charge, posted Bucket) Bucket {
-	if classOf(c.Line) == classCustoms {
+	switch class := classOf(c.Line); {
+	case class == classCustoms:
 		return Taxes
+	case class == classCorrection && posted == Differs:
+		return Adjusted
 	}
 	return posted
 }
@@ -127,9 +130,10 @@ func (f Finding) needsReview() bool { return f.ID != "" && f.Severity != Info }
 
 func (a *audit) balance(postings []*posting) Balance {
 	first := postings[0].lines[0]
-	b := Balance{Account: first.Account, Currency: first.Amount.Currency, TrackingNo: cmp.Or(first.MasterTrackingNo, first.TrackingNo)}
-	for _, l := range a.group.Labels {
-		if !l.free() && l.Cost.Currency == b.Currency && SameAccount(l.Account, b.Account) {
+	b := Balance{Carrier: first.Carrier, Account: first.Account, Currency: first.Amount.Currency, TrackingNo: cmp.Or(first.MasterTrackingNo, first.TrackingNo)}
+	for i, l := range a.group.Labels {
+		billsPrice := func(p *posting) bool { return p.label == &a.group.Labels[i] && p.excess != p.amount }
+		if !l.free() && l.Cost.Currency == b.Currency && (SameAccount(l.Account, b.Account) || slices.ContainsFunc(postings, billsPrice)) {
 			b.Expected += l.Cost.Cents
 		}
 	}

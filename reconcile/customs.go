@@ -24,14 +24,14 @@ func (a *audit) postCustoms(l *Label, entries []*entry) {
 				continue
 			}
 			if f := a.aboutRepeat(c, e, earlier); f.ID != "" {
-				a.question(l, []*Charge{c}, Taxes, f, 0)
+				a.question(l, []*Charge{c}, Taxes, f)
 			} else {
 				first = append(first, c)
 			}
 			earlier = append(earlier, c)
 		}
 		if amount := sum(first).Cents; amount > 0 && approved[e.key.Currency]+amount > a.Limits.customs() {
-			a.question(l, first, Taxes, aboutLines(TaxOrDuty, Warning, AboveLimit, first).nothingExpected(), 0)
+			a.question(l, first, Taxes, aboutLines(TaxOrDuty, Warning, AboveLimit, first).nothingExpected())
 		} else {
 			approved[e.key.Currency] += amount
 			a.approve(l, first, Taxes)

@@ -35,11 +35,18 @@ func (a *audit) postDisputes() {
 	}
 	for i := range a.group.Charges {
 		c := &a.group.Charges[i]
-		d, disputed := a.Disputes[LineKey{c.invoiceKey().Canonical(), c.LineNo, c.TrackingNo}]
+		d, disputed := a.Disputes[c.key()]
 		if disputed && !slices.ContainsFunc(a.postings, func(p *posting) bool { return p.finding.ID == d.FindingID && p.questioned > 0 }) {
 			a.postDispute(c, d)
 		}
 	}
+}
+
+func (c *Charge) key() LineKey { return LineKey{c.invoiceKey().Canonical(), c.LineNo, c.TrackingNo} }
+
+// isDisputed reports whether a person has disputed a line of the posting.
+func (a *audit) isDisputed(p *posting) bool {
+	return slices.ContainsFunc(p.lines, func(c *Charge) bool { return a.Disputes[c.key()].Cents > 0 })
 }
 
 // postDispute adds a posting that questions part of a line. The line's own posting keeps its amount and its bucket.
@@ -49,6 +56,7 @@ func (a *audit) postDispute(c *Charge, d ChargeDispute) {
 	if cents <= 0 {
 		return
 	}
+	charged.routine = max(charged.routine-cents, 0) // The same cents must not also be withheld with those of other parcels.
 	if charged.finding.ID == d.FindingID {
 		charged.finding = Finding{} // The dispute replaces the informational finding whose id it has taken.
 	}

@@ -25,16 +25,12 @@ const (
 	classCustoms
 	// classFee is charged to the account. It includes rounding lines and transfers.
 	classFee
-	classUnknown
 	classes
 )
 
 func classOf(l invoice.Line) class {
-	switch {
-	case l.Kind.InPrice() && l.Correction:
-		return classCorrection
-	case l.Kind.InPrice():
-		return classPrice
+	if l.Kind == invoice.Unknown {
+		l.Kind = l.CostKind()
 	}
 	switch l.Kind {
 	case invoice.Adjustment, invoice.AddressCorrection, invoice.Weight:
@@ -50,7 +46,10 @@ func classOf(l invoice.Line) class {
 	case invoice.InvoiceLevel, invoice.Transfer, invoice.Rounding:
 		return classFee
 	default:
-		return classUnknown
+		if l.Correction {
+			return classCorrection
+		}
+		return classPrice
 	}
 }
 

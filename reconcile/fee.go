@@ -35,6 +35,16 @@ func (c *Charge) isParcelFee() bool {
 	return c.Kind == invoice.InvoiceLevel && c.number() != "" && c.Amount.Cents <= MaxParcelFee
 }
 
+// maxResellerFee is far above what resellers charge for a label, in minor units.
+const maxResellerFee = 100
+
+// isResellerFee reports whether a reseller has debited only its own fee for a label whose freight the carrier bills. A wallet's
+// report need not tell the two apart, but postage is always debited at about its price.
+func (c *Charge) isResellerFee(l *Label) bool {
+	cents := c.Amount.Cents
+	return l != nil && l.Resold && c.Origin != "" && isFreight(c) && !c.Correction && cents <= maxResellerFee && (l.CostUnknown || 4*cents < l.Cost.Cents)
+}
+
 type parcelKey struct {
 	InvoiceKey
 	number string
@@ -73,8 +83,8 @@ func (a *audit) postFee(l *Label, c *Charge) {
 		a.post(l, lines, bucket, f)
 	case amount < 0:
 		a.credit(l, lines, bucket, f)
-	case a.exceedsFeeLimit(c):
-		a.question(l, lines, bucket, aboutLine(InvoiceLevelCharge, Warning, AboveLimit, *c).nothingExpected(), 0)
+	case a.exceedsFeeLimit(c) && (c.InvoiceDate >= a.Since || a.decided(f.ID)):
+		a.question(l, lines, bucket, aboutLine(InvoiceLevelCharge, Warning, AboveLimit, *c).nothingExpected())
 	default:
 		a.post(l, lines, bucket, f)
 	}

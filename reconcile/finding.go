@@ -34,6 +34,7 @@ const (
 	AccountUnknown         Kind = "account_unknown"
 	InvoiceOutsidePeriod   Kind = "invoice_outside_period"
 	TransactionChanged     Kind = "transaction_changed"
+	InvoiceFiledTwice      Kind = "invoice_filed_twice"
 
 	// About a charge.
 

@@ -89,7 +89,7 @@ func nextGroup(charges *head[Charge], labels *head[Label]) Group {
 
 // copyOf counts on from the line before if both bear the same name.
 func copyOf(previous *Charge, c Charge) int {
-	if previous == nil || previous.TrackingNo != c.TrackingNo || previous.Account != c.Account ||
+	if previous == nil || previous.TrackingNo != c.TrackingNo || previous.Carrier != c.Carrier || previous.Account != c.Account ||
 		previous.InvoiceNo != c.InvoiceNo || previous.LineNo != c.LineNo {
 		return 0
 	}

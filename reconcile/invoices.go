@@ -159,3 +159,12 @@ func aboutInvoice(kind Kind, severity Severity, why Reason, i *Invoice) Finding 
 		Source:      invoice.Source{File: i.source.File},
 	}
 }
+
+// AboutFiledTwice withholds an invoice whose copy under another account no longer counts, but has payments or disputes.
+func AboutFiledTwice(i *Invoice, other string) Finding {
+	f := aboutInvoice(InvoiceFiledTwice, Warning, SameContent, i)
+	f.ID = findingID(f.Kind, i.ID(), other)
+	f.Advice = "The invoice was also imported for " + other + ", where it has payments or disputes, but it counts only here. " +
+		"Reverse those payments and record them here, dispute the same charges here, and then acknowledge this finding."
+	return f
+}

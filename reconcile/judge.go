@@ -1,6 +1,10 @@
 package reconcile
 
-import "slices"
+import (
+	"slices"
+
+	"waybill/reconcile/invoice"
+)
 
 // LabelState is how a label stands towards the invoices.
 type LabelState string
@@ -60,6 +64,8 @@ type Verdict struct {
 	Applications []Application
 	// Credits lists the credits that belong to no label.
 	Credits []Credit
+	// Differences explain what is billed beyond the quotes.
+	Differences []Difference
 }
 
 // Application is the part of a credit that settled a charge, in minor units. The credit and the charge
@@ -79,7 +85,8 @@ type Application struct {
 // Judge computes the balances of one group, and the findings that explain them.
 //
 // It assigns each line to a label, posts it as approved, questioned or a credit, and then applies
-// the credits to the questioned amounts. Findings take their amounts from what remains.
+// the credits to the questioned amounts. Findings take their amounts from what remains. Small differences are approved
+// here, and [Rules.JudgeTogether] then judges their sums for each invoice.
 func (r Rules) Judge(g Group) Verdict {
 	a := &audit{Rules: r, group: g, labelOf: make(map[*Charge]*Label)}
 	lines := make([]*Charge, len(g.Charges))
@@ -97,13 +104,15 @@ func (r Rules) Judge(g Group) Verdict {
 			l = &g.Labels[m.labels[0]]
 			a.labelOf[c] = l
 		}
-		switch class := classOf(c.Line); {
+		switch {
 		case a.levied[c]:
 			a.Placements = append(a.Placements, Placement{Charge: c, Bucket: Taxes, Label: l})
-		case class == classFee && !g.isOnlyEvidence(c):
-			a.postFee(l, c)
-		case class == classUnknown && !g.isOnlyEvidence(c):
+		case c.Kind == invoice.Unknown && r.decided(aboutUnknown(c).ID):
 			a.postUnknown(l, c)
+		case classOf(c.Line) == classFee && !g.isOnlyEvidence(c):
+			a.postFee(l, c)
+		case c.isResellerFee(l):
+			a.post(l, []*Charge{c}, InvoiceLevel, aboutLine(InvoiceLevelCharge, Info, OfTheInvoice, *c).nothingExpected())
 		case l != nil:
 			owned[m.labels[0]] = append(owned[m.labels[0]], c)
 		default:
@@ -119,12 +128,15 @@ func (r Rules) Judge(g Group) Verdict {
 			a.postLabel(&g.Labels[i], owned[i], contested[i])
 		}
 	}
+	a.judgeParcels()
 	a.postDisputes()
 	a.applyAllocations()
+	a.releaseCredited()
+	a.listDifferences()
 	return a.close()
 }
 
-// isOnlyEvidence reports whether a fee or unknown charge is all that shows a purchase or a parcel
+// isOnlyEvidence reports whether a fee is all that shows a purchase or a parcel
 // that Waybill has no label for. Some formats print a price without a tracking number as a fee.
 func (g Group) isOnlyEvidence(c *Charge) bool {
 	if len(g.Labels) > 0 || c.number() != "" && slices.ContainsFunc(g.Charges, func(o Charge) bool { return classOf(o.Line) < classCustoms }) {
@@ -149,5 +161,8 @@ func (a *audit) checkedEntries(l *Label, charges []*Charge) []*entry {
 	entries := entriesOf(charges)
 	a.checkSources(l, entries)
 	a.separateReversals(l, entries)
+	for _, e := range filter(entries, func(e *entry) bool { return l.OtherPayer && !l.free() && e.billsAgain() }) {
+		e.lines[classChargeback], e.lines[classPrice] = slices.Concat(e.lines[classChargeback], e.price()), nil
+	}
 	return entries
 }

@@ -59,6 +59,10 @@ type Label struct {
 	Pieces string
 	// Scanned is true if the carrier has physically scanned a parcel of a void label.
 	Scanned bool
+	// Resold is true for a label from a reseller. The reseller and the carrier may each bill it under their own account number.
+	Resold bool
+	// OtherPayer is true if the order named another party to pay the freight.
+	OtherPayer bool
 }
 
 // free reports whether nothing is owed for the label: it is void and was not used.

@@ -13,14 +13,18 @@ type Rules struct {
 	// AsOf is the day as of which everything is judged.
 	AsOf invoice.Date
 
-	// GraceDays is how long after the purchase a carrier may take to bill a label, and after a
-	// void to credit it.
-	GraceDays int
+	// GraceDays is how long after the purchase a carrier may take to bill a label. RefundDays is how long after a
+	// void it may take to credit it; 0 means GraceDays.
+	GraceDays, RefundDays int
+
+	// Since is the first day on which all parcels were bought through Waybill, or 0. Earlier charges need no label.
+	Since invoice.Date
 
 	// Zone turns instants into days: carriers print days without a zone.
 	Zone *time.Location
 
-	// Tolerances are by kind of charge; [Price] is a label's price as a whole.
+	// Tolerances are by kind of charge; [Price] is a label's price as a whole. [Total] replaces the default
+	// allowance, which applies to every difference that has no tolerance.
 	Tolerances map[invoice.Kind]Tolerance
 
 	// LateDays is how long after the purchase a charge may still come; 0 is 200 days: carriers rebill
@@ -41,6 +45,9 @@ type Rules struct {
 
 	// Approvals has the amount that a person approved, by finding id.
 	Approvals map[string]Stake
+	// Decided is true for the ids of findings that a person has decided. No allowance or tolerance removes such a finding. It is
+	// false for an id that a [DisputedCharge] has taken over.
+	Decided map[string]bool
 
 	// Allocations and Disputes are what people have decided about credits and approved charges. Both are optional.
 	Allocations *Allocations
@@ -93,7 +100,7 @@ func (r Rules) matchAmong(c *Charge, labels []Label, same []int, why Reason) mat
 	candidates := slices.DeleteFunc(slices.Clone(same), func(i int) bool { return labels[i].Account != c.Account })
 	if len(candidates) == 0 {
 		candidates = slices.DeleteFunc(slices.Clone(same), func(i int) bool {
-			return bare(labels[i].Account) != bare(c.Account)
+			return !labels[i].billableTo(c.Account)
 		})
 		if why == SameTracking {
 			why = SameButZeros
@@ -116,6 +123,9 @@ func (r Rules) matchAmong(c *Charge, labels []Label, same []int, why Reason) mat
 	}
 	return match{labels: candidates, why: SeveralLabels}
 }
+
+// billableTo reports whether an invoice for an account number may bill the label.
+func (l *Label) billableTo(account string) bool { return l.Resold || SameAccount(l.Account, account) }
 
 // within keeps the candidates that were bought so many days before a date, at most.
 func (r Rules) within(labels []Label, candidates []int, date invoice.Date, days invoice.Date) []int {

@@ -18,7 +18,7 @@ func (f Finding) Hold() int64 {
 }
 
 func (f Finding) concernsInvoice() bool {
-	return f.Kind == InvoiceNotFooting || f.Kind == InvoiceChanged || f.Kind == AccountUnknown
+	return f.Kind == InvoiceNotFooting || f.Kind == InvoiceChanged || f.Kind == AccountUnknown || f.Kind == InvoiceFiledTwice
 }
 
 // Outstanding returns how much of the finding's charge a credit can still settle, in minor units and including tax.

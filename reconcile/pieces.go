@@ -48,8 +48,8 @@ func (a *audit) matchPieces(l *Label, charges []*Charge) []*Charge {
 		a.separateReversals(l, entries)
 		first := primaryEntry(entries, l.Cost)
 		for _, e := range entries {
-			if e != first && e.billsAgain() {
-				a.postBilledTwice(l, e.price(), first.key.InvoiceNo)
+			if e != first && e.billsAgain() && a.repeatsPrice(e, first) {
+				a.postBilledTwice(l, e.price(), first)
 			}
 			a.postReversals(l, e)
 		}
@@ -77,7 +77,7 @@ func (a *audit) postRepeatedPieces(l *Label, firsts []*entry) {
 		}
 		for _, repeat := range repeatedLines(filter(e.price(), func(c *Charge) bool { return c.TrackingNo != "" })) {
 			if slices.ContainsFunc(repeat, isFreight) && sum(repeat).Cents > 0 {
-				a.postBilledTwice(l, repeat, e.key.InvoiceNo)
+				a.postBilledTwice(l, repeat, e)
 			}
 		}
 	}

@@ -3,6 +3,7 @@ package reconcile
 import (
 	"strconv"
 
+	"waybill/carrier"
 	"waybill/reconcile/invoice"
 )
 
@@ -46,7 +47,21 @@ type posting struct {
 	// shrink as credits are applied.
 	open, openTax int64
 
+	// excess is the part of amount that was not quoted, and cause explains it.
+	excess int64
+	cause  Cause
+	// judged is true if the excess counts towards the total of a parcel with this quote. late is true if another
+	// invoice has that parcel's freight.
+	judged, late bool
+	quote        carrier.Money
+	// allowed is the part of the excess that uses the allowance. routine also includes what tolerances approve.
+	allowed, routine int64
+	// strict is true if a tolerance or a decision withholds the excess, whatever the allowance.
+	strict bool
+
 	isCredit bool
+	// returnsRoutine is the part of a credit's open amount that gives back routine differences.
+	returnsRoutine int64
 	// spareTax is the part of a credit's tax that has settled nothing yet.
 	spareTax int64
 	// anyDate lets a credit apply to charges that are dated after it.
@@ -69,6 +84,9 @@ func (p *posting) credited() int64 { return p.questioned + p.questionedTax - p.o
 // post adds lines to the balance as approved. f is reported as it is, unless it is empty.
 func (a *audit) post(l *Label, lines []*Charge, b Bucket, f Finding) *posting {
 	p := &posting{lines: lines, label: l, bucket: b, finding: a.identify(f, l), amount: sum(lines).Cents}
+	if b != Matched {
+		p.excess, p.cause = p.amount, f.CauseOrKind()
+	}
 	for _, c := range lines {
 		p.tax.cents += a.tax[c].cents
 		p.tax.estimated = p.tax.estimated || a.tax[c].estimated
@@ -85,21 +103,24 @@ func (a *audit) approve(l *Label, lines []*Charge, b Bucket) *posting {
 // report adds a finding that affects no amount.
 func (a *audit) report(f Finding) { a.post(nil, nil, 0, f) }
 
-// question posts a charge of which only allowed is approved. The rest is held, with its share of
-// the tax, until it is credited or a person approves it. If f is informational, a rule approves the
-// rest for now.
-func (a *audit) question(l *Label, lines []*Charge, b Bucket, f Finding, allowed int64) *posting {
+// question posts a charge that is held until it is credited or a person approves it. If f is informational, a rule
+// approves it for now.
+func (a *audit) question(l *Label, lines []*Charge, b Bucket, f Finding) *posting {
 	p := a.post(l, lines, b, f)
-	p.questioned = p.amount - allowed
-	p.questionedTax = max(prorate(p.tax.cents, p.questioned, p.amount), 0)
-	p.open, p.openTax = p.questioned, p.questionedTax
+	p.question(p.amount)
 	return p
+}
+
+// question holds a part of the posting's amount, with its share of the tax.
+func (p *posting) question(cents int64) {
+	p.questioned, p.questionedTax = cents, max(prorate(p.tax.cents, cents, p.amount), 0)
+	p.open, p.openTax = p.questioned, p.questionedTax
 }
 
 // credit posts lines with a negative sum. f is reported for the part that settles no charge.
 func (a *audit) credit(l *Label, lines []*Charge, b Bucket, f Finding) *posting {
 	p := a.post(l, lines, b, f)
-	p.isCredit, p.open, p.spareTax = true, -p.amount, max(-p.tax.cents, 0)
+	p.isCredit, p.cause, p.open, p.spareTax = true, CauseCredit, -p.amount, max(-p.tax.cents, 0)
 	return p
 }
 
@@ -107,7 +128,7 @@ func (a *audit) credit(l *Label, lines []*Charge, b Bucket, f Finding) *posting 
 func (a *audit) questionOrCredit(l *Label, lines []*Charge, b Bucket, f Finding) *posting {
 	switch amount := sum(lines).Cents; {
 	case amount > 0:
-		return a.question(l, lines, b, f, 0)
+		return a.question(l, lines, b, f)
 	case amount < 0:
 		return a.credit(l, lines, b, f)
 	}

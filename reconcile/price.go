@@ -80,9 +80,10 @@ func primaryEntry(entries []*entry, cost carrier.Money) *entry {
 	if best != nil {
 		return best
 	}
-	// Carriers print a parcel that they forgot to bill among their adjustments.
+	// Carriers print a parcel that they forgot to bill among their adjustments. The freight may also have an unfamiliar name.
 	for _, e := range entries {
-		if corrections := slices.Concat(e.lines[classCorrection], e.price()); sum(corrections) == cost && slices.ContainsFunc(corrections, isFreight) {
+		corrections := slices.Concat(e.lines[classCorrection], e.price())
+		if sum(corrections) == cost && slices.ContainsFunc(corrections, func(c *Charge) bool { return isFreight(c) || c.Kind == invoice.Unknown }) {
 			e.lines[classPrice], e.lines[classCorrection] = corrections, nil
 			return e
 		}
@@ -119,7 +120,7 @@ func (a *audit) withoutRepeats(l *Label, price []*Charge) []*Charge {
 	for _, repeat := range filter(repeatedLines(price), func(lines []*Charge) bool { return sum(lines).Cents > 0 }) {
 		f := aboutLines(PossibleDuplicateLine, Error, TwiceOnOneInvoice, repeat).nothingExpected()
 		f.OtherInvoiceNo = repeat[0].InvoiceNo
-		a.question(l, repeat, Duplicate, f, 0)
+		a.question(l, repeat, Duplicate, f)
 		price = without(price, repeat...)
 	}
 	return price
@@ -134,28 +135,29 @@ func (a *audit) postPrice(l *Label, price []*Charge, cost carrier.Money) *postin
 	if sum(price) != cost {
 		price = a.withoutRepeats(l, price)
 	}
-	above, base := AboveCost, cost
+	above := AboveCost
 	if cost.Cents < l.Cost.Cents { // The cost is one invoice's share of a label with several pieces.
-		above, base = AboveShipmentCost, l.Cost
+		above = AboveShipmentCost
 	}
 	differs := func(kind Kind, severity Severity, why Reason) Finding {
 		return aboutLines(kind, severity, why, price).expecting(cost)
 	}
 	switch total := sum(price); {
 	case l.CostUnknown && total.Cents > a.Limits.unpriced():
-		return a.question(l, price, Unknown, aboutLines(PriceUnknown, Warning, AboveLimit, price).nothingExpected(), 0)
+		return a.question(l, price, Unknown, aboutLines(PriceUnknown, Warning, AboveLimit, price).nothingExpected())
 	case l.CostUnknown && total.Cents != 0:
 		return a.post(l, price, Unknown, aboutLines(PriceUnknown, Info, NoPrice, price))
 	case total == cost:
 		return a.approve(l, price, Matched)
 	case total.Currency != cost.Currency:
-		return a.question(l, price, Differs, differs(CurrencyMismatch, Error, OtherCurrency), 0)
-	case a.tolerates(Price, total.Cents-cost.Cents, base):
-		return a.post(l, price, Tolerated, differs(WithinTolerance, Info, InsideTolerance))
+		return a.question(l, price, Differs, differs(CurrencyMismatch, Error, OtherCurrency))
 	case total.Cents < cost.Cents:
-		return a.post(l, price, Differs, differs(UnderBilled, Warning, BelowCost))
+		return a.postExcess(l, price, Differs, differs(UnderBilled, Warning, BelowCost))
 	}
-	return a.question(l, price, Differs, differs(OverBilled, Error, above), cost.Cents)
+	f := differs(OverBilled, Error, above)
+	cause, line := causeInPrice(price, f.Difference.Cents)
+	f.Cause, f.Text, f.LineNo = cause, line.Text, line.LineNo
+	return a.postExcess(l, price, Differs, f)
 }
 
 // billedOrRefunded is called after credits have been applied. A refund that is left over may cancel the price.

@@ -26,6 +26,8 @@ const (
 const (
 	TwiceOnOneInvoice  Reason = "twice_on_one_invoice"
 	OnAnotherInvoice   Reason = "charged_on_another_invoice_too"
+	UnderAnotherNumber Reason = "charged_again_under_another_tracking_number"
+	BeforeSince        Reason = "shipped_before_the_first_day"
 	AboveCost          Reason = "more_than_the_label_cost"
 	AboveShipmentCost  Reason = "pieces_add_up_to_more_than_the_label_cost"
 	ReturnedToSender   Reason = "parcel_was_returned_to_the_sender"

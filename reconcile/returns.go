@@ -14,8 +14,8 @@ func isReturnToSender(c *Charge) bool {
 	return c.Kind == invoice.Return && !returnLabelFee.MatchString(c.Text)
 }
 
-// postReturns takes a return to sender out of the entries that bill a price, and holds it for review. It was not
-// known at purchase, so it is no overcharge. Return lines stay in the price if the cost has room for them.
+// postReturns takes a return to sender out of the entries that bill a price, because it was not known at purchase.
+// Return lines stay in the price if the cost has room for them.
 func (a *audit) postReturns(l *Label, priced []*entry, cost int64) {
 	for _, e := range priced {
 		returns := filter(e.price(), isReturnToSender)
@@ -30,10 +30,8 @@ func (a *audit) postReturns(l *Label, priced []*entry, cost int64) {
 			returns = with
 		}
 		e.lines[classPrice] = without(e.price(), returns...)
-		if a.toleratesAll(returns, l.Cost) {
-			a.post(l, returns, Tolerated, aboutLines(WithinTolerance, Info, InsideTolerance, returns).nothingExpected())
-			continue
-		}
-		a.question(l, returns, Adjusted, aboutLines(Adjustment, Warning, ReturnedToSender, returns).nothingExpected(), 0)
+		f := aboutLines(Adjustment, Warning, ReturnedToSender, returns).nothingExpected()
+		f.Cause = CauseReturn
+		a.postExcess(l, returns, Adjusted, f)
 	}
 }

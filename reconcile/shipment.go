@@ -76,7 +76,7 @@ func addUpAcrossInvoices(labels []Label, owned [][]*Charge, cost carrier.Money) 
 // canShipTogether reports whether labels are several live, priced parcels of one account and currency.
 func canShipTogether(labels []Label) bool {
 	for i, l := range labels {
-		if !l.VoidedAt.IsZero() || l.CostUnknown || l.Discarded || l.Cost.Currency != labels[0].Cost.Currency || l.Account != labels[0].Account ||
+		if !l.VoidedAt.IsZero() || l.CostUnknown || l.Discarded || l.OtherPayer || l.Cost.Currency != labels[0].Cost.Currency || l.Account != labels[0].Account ||
 			slices.ContainsFunc(labels[:i], func(o Label) bool { return o.TrackingNo == l.TrackingNo }) {
 			return false
 		}

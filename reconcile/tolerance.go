@@ -31,6 +31,9 @@ type Tolerance struct {
 // Price is the kind under which [Rules] keep the tolerance for a label's price as a whole.
 const Price invoice.Kind = "price"
 
+// Total is the kind under which [Rules] keep the allowance for a parcel's total. Only its Over applies.
+const Total invoice.Kind = "total"
+
 // tolerates tells whether a difference asks nobody to act. It stays in the totals.
 func (r Rules) tolerates(kind invoice.Kind, difference int64, cost carrier.Money) bool {
 	t, ok := r.Tolerances[kind]
@@ -60,28 +63,4 @@ func (r Rules) toleratesAll(charges []*Charge, cost carrier.Money) bool {
 		}
 	}
 	return len(byKind) > 0
-}
-
-// Without a tolerance, a correction needs review above 25% of the label's cost, but never up to
-// smallCorrection and always above largeCorrection. Both are in minor units.
-const (
-	smallCorrection = 500
-	largeCorrection = 5000
-)
-
-// needsReview reports whether corrections exceed the tolerance for their kind, or else the default.
-func (r Rules) needsReview(corrections []*Charge, cost carrier.Money) bool {
-	byKind := make(map[invoice.Kind]int64)
-	for _, c := range corrections {
-		byKind[c.Kind] += c.Amount.Cents
-	}
-	var rest int64
-	for kind, cents := range byKind {
-		if _, set := r.Tolerances[kind]; !set {
-			rest += cents
-		} else if cents > 0 && !r.tolerates(kind, cents, cost) {
-			return true
-		}
-	}
-	return rest > min(max(smallCorrection, cost.Cents/4), largeCorrection)
 }

@@ -40,11 +40,34 @@ func (a *audit) postUnmatched(lines []unmatchedLine) {
 		if len(group[0].match.labels) > 0 {
 			bucket, f = Ambiguous, aboutLines(AmbiguousMatch, Error, group[0].match.why, charges)
 		}
+		if bucket == NoLabel && f.IntentID == "" && a.shippedBeforeSince(charges[0]) && !a.decided(f.ID) {
+			a.postBeforeSince(charges, f)
+			continue
+		}
 		if !slices.ContainsFunc(charges, func(c *Charge) bool { return c.Amount.Cents != 0 || classOf(c.Line) == classCustoms }) {
 			a.post(nil, charges, bucket, f) // A free label is still one that Waybill does not know.
 			continue
 		}
 		a.questionOrCredit(nil, charges, bucket, f).anyDate = charges[0].number() != ""
+	}
+}
+
+// shippedBeforeSince reports whether a line belongs to a parcel from before [Rules.Since]. A correction or a credit may have
+// only its own date, so the parcel's other lines count too.
+func (a *audit) shippedBeforeSince(c *Charge) bool {
+	isFollowUp := c.number() != "" && classOf(c.Line) != classPrice
+	return c.Date() < a.Since || isFollowUp && slices.ContainsFunc(a.group.Charges, func(o Charge) bool {
+		return o.Date() < a.Since && int(c.Date()-o.Date()) <= a.LateBy()
+	})
+}
+
+// postBeforeSince approves the lines of a parcel from before [Rules.Since].
+func (a *audit) postBeforeSince(charges []*Charge, f Finding) {
+	f.Severity, f.Why, f.Cause = Info, BeforeSince, CauseBeforeSince
+	if sum(charges).Cents < 0 {
+		a.credit(nil, charges, NoLabel, f).anyDate = charges[0].number() != ""
+	} else {
+		a.post(nil, charges, NoLabel, f)
 	}
 }
 

@@ -1,6 +1,7 @@
 package reconcile
 
 import (
+	"cmp"
 	"slices"
 
 	"waybill/reconcile/invoice"
@@ -18,7 +19,7 @@ func (a *audit) postVoid(l *Label, entries []*entry) func() LabelState {
 			switch {
 			case len(lines) == 0:
 			case sum(lines).Cents > 0:
-				charges = append(charges, a.question(l, lines, VoidCharged, a.aboutVoidCharge(l, lines), 0))
+				charges = append(charges, a.question(l, lines, VoidCharged, a.aboutVoidCharge(l, lines)))
 			default:
 				a.credit(l, lines, VoidCharged, Finding{}).anyDate = true
 			}
@@ -44,11 +45,15 @@ func (a *audit) aboutVoidCharge(l *Label, lines []*Charge) Finding {
 	if lines[0].InvoiceDate > lastBefore {
 		return aboutLines(BilledVoided, Error, InvoicedAfterVoid, lines).nothingExpected()
 	}
-	severity := Warning
-	if int(a.AsOf-voided) < a.GraceDays {
-		severity = Info
+	f := aboutLines(VoidCreditMissing, Warning, InvoicedBeforeVoid, lines).nothingExpected()
+	days := cmp.Or(a.RefundDays, a.GraceDays)
+	if a.Decided[f.ID] {
+		days = a.GraceDays // A refund that a person has already claimed stays overdue.
 	}
-	return aboutLines(VoidCreditMissing, severity, InvoicedBeforeVoid, lines).nothingExpected()
+	if int(a.AsOf-voided) < days {
+		f.Severity = Info
+	}
+	return f
 }
 
 func (c *Charge) prepaid() bool { return c.Origin != "" || c.Invoice != nil && c.Invoice.Prepaid }

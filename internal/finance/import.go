@@ -11,6 +11,10 @@ import (
 
 // ImportOptions completes the options for reading a file with the accounts that the database knows.
 func (b Books) ImportOptions(ctx context.Context, o ingest.Options) (ingest.Options, error) {
+	o, err := store.New(b.DB).WithFilings(ctx, o, "")
+	if err != nil {
+		return o, err
+	}
 	return withAccounts(ctx, store.New(b.DB), o)
 }
 

@@ -15,9 +15,11 @@ import (
 const recorded = "recorded"
 
 // decidedKeys selects the keys that every evaluation examines because a person has allocated their credits or disputed
-// their charges. The findings that those credits settle are examined like all others that have not cleared.
+// their charges. A finding that such a credit settles may have been written off, and so be dormant.
 const decidedKeys = `
 	SELECT key FROM allocations WHERE fixed_by = '' AND carrier = @carrier AND source_id <> ''
+	UNION ALL
+	SELECT f.key FROM allocations a JOIN findings f ON f.finding_id = a.target_id WHERE a.fixed_by = '' AND a.carrier = @carrier AND f.key <> ''
 	UNION ALL
 	SELECT reconcile_key(tracking_no) FROM disputed_charges WHERE carrier = @carrier`
 
@@ -33,7 +35,7 @@ func (e *evaluation) stageDisputes(ctx context.Context) error {
 			JOIN staged_bills b ON (reconcile_key(b.account), reconcile_key(b.invoice_no), b.currency, b.part_no)
 				= (reconcile_key(d.account), reconcile_key(d.invoice_no), d.currency, 0)
 			JOIN staged_lines s ON (s.bill_no, s.line_no) = (b.bill_no, d.line_no)
-			WHERE d.carrier = @carrier AND EXISTS (SELECT FROM disputed_charges WHERE carrier = @carrier)
+			WHERE d.carrier = @carrier AND b.carrier = @carrier AND EXISTS (SELECT FROM disputed_charges WHERE carrier = @carrier)
 				AND reconcile_key(d.tracking_no) IN (s.key, nullif(reconcile_key(s.carrier_label_id), ''))
 		), listed AS (
 			INSERT INTO staged_shipments SELECT DISTINCT key, key FROM disputed WHERE key <> '' AND key NOT IN (SELECT key FROM staged_shipments)
@@ -124,12 +126,16 @@ func (e *evaluation) stageCredits(ctx context.Context, key string, v reconcile.V
 	rows := &e.credits
 	for _, c := range v.Credits {
 		l := c.Line
+		if l.Carrier != e.Carrier {
+			continue
+		}
 		rows.credits = append(rows.credits, []any{
 			e.Carrier, key, c.ID, l.Account, l.InvoiceNo, l.Amount.Currency, record.Day(l.InvoiceDate), l.LineNo, l.TrackingNo, l.Text, c.Cents, c.Tax,
 		})
 	}
 	for _, a := range v.Applications {
 		switch {
+		case a.Charge.Carrier != e.Carrier:
 		case a.AllocationID != 0:
 			delete(rows.unapplied, a.AllocationID)
 			rows.applied = append(rows.applied, []any{e.Carrier, key, a.AllocationID, a.CreditID, a.FindingID, nil, nil, a.Net + a.Tax, a.Tax})

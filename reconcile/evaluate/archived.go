@@ -19,20 +19,20 @@ func (e *evaluation) openArchive(ctx context.Context) error {
 		return nil
 	}
 	var archived bool
-	err := e.tx.QueryRow(ctx, `SELECT EXISTS (SELECT FROM archive_files WHERE carrier = $1)`, e.Carrier).Scan(&archived)
+	err := e.tx.QueryRow(ctx, `SELECT EXISTS (SELECT FROM archive_files WHERE carrier = ANY ($1))`, e.partners.Billers).Scan(&archived)
 	if archived {
 		e.archived = archive.NewLines(e.tx)
 	}
 	return err
 }
 
-// load brings back the lines of those of the carrier's files f that meet a condition. Its arguments begin at $2.
+// load brings back the lines of those of the partners' files f that meet a condition. Its arguments begin at $2.
 func (e *evaluation) load(ctx context.Context, condition string, args ...any) error {
 	if e.archived == nil {
 		return nil
 	}
 	// Only an incremental evaluation looks lines up by index.
-	if err := e.archived.Load(ctx, e.previous != nil, `f.carrier = $1 AND `+condition, append([]any{e.Carrier}, args...)...); err != nil {
+	if err := e.archived.Load(ctx, e.previous != nil, `f.carrier = ANY ($1) AND `+condition, append([]any{e.partners.Billers}, args...)...); err != nil {
 		return fmt.Errorf("reading archived invoice lines: %w", err)
 	}
 	return nil

@@ -30,14 +30,18 @@ func (e *evaluation) addCosts(v reconcile.Verdict) {
 	taxed := make(map[Cost]bool)
 	for _, p := range v.Placements {
 		c := p.Charge
-		costs[c] = Cost{e.billOf(c).InvoiceKey, cmp.Or(p.Label, new(reconcile.Label)).Shop, c.CostKind()}
+		kind := c.CostKind()
+		if p.Bucket == reconcile.InvoiceLevel && kind == invoice.Freight { // It is a reseller's fee.
+			kind = invoice.InvoiceLevel
+		}
+		costs[c] = Cost{e.billOf(c).InvoiceKey, cmp.Or(p.Label, new(reconcile.Label)).Shop, kind}
 		taxed[costs[c]] = c.Kind == invoice.Tax
 		if c.Kind != invoice.Transfer || !c.Unstated {
 			e.Costs[costs[c]] += c.Amount.Cents
 		}
 	}
 	for _, a := range v.Applications {
-		settled := costs[a.Charge]
+		settled := cmp.Or(costs[a.Charge], Cost{e.billOf(a.Charge).InvoiceKey, "", a.Charge.Kind}) // Small differences have no line.
 		if a.Credit == nil {
 			e.Recorded[settled] += a.Net
 			e.Recorded[Cost{settled.InvoiceKey, settled.Shop, invoice.Tax}] += a.Tax
@@ -82,7 +86,7 @@ func (e *evaluation) addPlainCosts(ctx context.Context) error {
 // not count, for example after a withdrawal, is listed with a total of 0.
 func (e *evaluation) listPayables(ctx context.Context) error {
 	index := make(map[reconcile.InvoiceKey]int)
-	for _, v := range e.resolved.Versions {
+	for _, v := range e.own {
 		index[v.Canonical()] = len(e.Payables)
 		e.Payables = append(e.Payables, e.payable(v))
 	}

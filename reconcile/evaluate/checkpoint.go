@@ -2,6 +2,7 @@ package evaluate
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"time"
@@ -22,13 +23,17 @@ type checkpoint struct {
 	// Bought sums the labels before Watermark by currency. Totals sums reconcile_results.
 	Bought map[string]reconcile.Sum
 	Totals []result
-	// Sums has the tax and fees of the invoices that have any, by bill number.
+	// Sums has the tax and fees of each invoice, by bill number.
 	Sums map[int64]reconcile.InvoiceSums
+	// Volumes has the number and the price of the labels whose freight each invoice bills, by bill number.
+	Volumes map[int64]reconcile.Sum
+	// Partners describes the partners and their tolerances.
+	Partners string
 }
 
 const (
 	// checkpointVersion must be raised when the matching rules change.
-	checkpointVersion = 6
+	checkpointVersion = 7
 	// commitLag is far longer than a purchase or void takes to commit after its timestamp.
 	commitLag = time.Hour
 	// auditEvery bounds how long a manual change to old rows can go unnoticed.
@@ -39,10 +44,10 @@ const (
 func (e *evaluation) resume(ctx context.Context, now time.Time) error {
 	e.next = checkpoint{
 		Version: checkpointVersion, FullAt: now, Copies: make(map[int64]string), Bought: make(map[string]reconcile.Sum),
-		Sums:      make(map[int64]reconcile.InvoiceSums),
+		Sums: make(map[int64]reconcile.InvoiceSums), Volumes: make(map[int64]reconcile.Sum), Partners: fmt.Sprint(e.partners, e.tolerances),
 		Watermark: slices.MinFunc([]time.Time{e.end, now.Add(-commitLag)}, time.Time.Compare),
 	}
-	e.tally = tally{sums: make(map[resultKey]reconcile.Sum), keeps: e.Incremental}
+	e.tally = tally{sums: make(map[resultKey]reconcile.Sum), keeps: e.Incremental, listsParcels: e.saves}
 	if !e.Incremental {
 		return nil
 	}
@@ -57,7 +62,8 @@ func (e *evaluation) resume(ctx context.Context, now time.Time) error {
 			),
 			coalesce((SELECT call_id FROM carrier_calls WHERE recorded_at < $3 ORDER BY call_id DESC LIMIT 1), 0)`,
 		e.Carrier, e.Settings, e.next.Watermark).Scan(&c, &e.next.LastCall)
-	if c != nil && c.Version == checkpointVersion && now.Sub(c.FullAt) < auditEvery && !c.Watermark.After(e.next.Watermark) {
+	if c != nil && c.Version == checkpointVersion && c.Partners == e.next.Partners &&
+		now.Sub(c.FullAt) < auditEvery && !c.Watermark.After(e.next.Watermark) {
 		e.previous, e.next.FullAt = c, c.FullAt
 		maps.Copy(e.next.Bought, c.Bought)
 	}

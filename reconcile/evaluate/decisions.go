@@ -10,7 +10,42 @@ import (
 
 	"waybill/reconcile"
 	"waybill/reconcile/internal/record"
+	"waybill/reconcile/invoice"
 )
+
+// isDecided is true of a finding that has a person's decision, or had one when it cleared or grew.
+const isDecided = `coalesce(cleared_from, state) IN ('acknowledged', 'disputed', 'credited')`
+
+// decisionsQuery reads the decided findings in scope. An unknown_charge finding also stays while another finding of its parcel
+// is decided, because its line would otherwise change that finding's amount. A disputed charge has its own record.
+var decisionsQuery = `
+	WITH examined AS NOT MATERIALIZED (SELECT * FROM findings WHERE carrier = ANY (@billers) AND ` + isExamined + `)
+	SELECT ` + record.StoredColumns + `
+	FROM examined
+	WHERE ` + isDecided + ` OR kind = 'unknown_charge' AND tracking_no <> '' AND (state <> 'cleared' OR credited_cents > 0)
+		AND (invoice_no, tracking_no) IN (SELECT invoice_no, tracking_no FROM examined WHERE ` + isDecided + `)`
+
+// loadDecisions tells the rules which findings must stay as they are, and which held amounts people have approved.
+func (e *evaluation) loadDecisions(ctx context.Context) error {
+	e.rules.Approvals, e.rules.Decided = make(map[string]reconcile.Stake), make(map[string]bool)
+	for s, err := range stream(ctx, e, "decisions", decisionsQuery, record.ScanStored) {
+		if err != nil {
+			return err
+		}
+		if s.Decision == reconcile.Acknowledged && s.Hold() > 0 {
+			e.rules.Approvals[s.ID] = s.Covered
+		}
+		if s.Kind != reconcile.VoidCreditMissing || e.claimedEarly(s) {
+			e.rules.Decided[s.ID] = s.Kind != reconcile.DisputedCharge
+		}
+	}
+	return nil
+}
+
+// claimedEarly reports whether a refund was decided as overdue before the current rules would call it so.
+func (e *evaluation) claimedEarly(s record.Stored) bool {
+	return s.Severity != reconcile.Info && int(e.latest-invoice.DateOf(s.VoidedAt, e.rules.Zone)) < e.rules.RefundDays
+}
 
 // reviewDecisions compares the findings that may have changed with what a person decided about them.
 func (e *evaluation) reviewDecisions(ctx context.Context) error {

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"maps"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -23,12 +24,15 @@ type Request struct {
 	AsOf    invoice.Date
 	Settings
 
+	// AllRules has the rules of other accounts, if they may be newer than the saved ones. It is optional.
+	AllRules map[string]Rules
+
 	// Files are the inputs of this run. They are listed in the report, with their unstored problems.
 	Files []store.File
 	// OnlyFiles limits the invoices in the report to those in Files. All invoices count either way.
 	OnlyFiles bool
-	// Incremental examines only what changed since the last incremental evaluation. Totals and
-	// tracked findings are those of a full one; informational findings are not repeated.
+	// Incremental examines only what changed since the last incremental evaluation. The totals of invoices and labels are
+	// those of a full one. Informational findings are not repeated, and of the acknowledged ones only the latest are.
 	Incremental bool
 	// Settle, if set, is called for each in-doubt intent that an invoice proves was bought.
 	Settle func(context.Context, outbox.Settlement) error
@@ -53,6 +57,8 @@ type Outcome struct {
 	// Costs has the amounts billed, in minor units, if [Request.Books] is set. Credited divides
 	// the credits between invoices in the same way, and Recorded the credits that have no invoice line.
 	Costs, Credited, Recorded map[Cost]int64
+
+	partners store.Partners
 }
 
 // evaluation is the state of one pass over a snapshot.
@@ -63,6 +69,8 @@ type evaluation struct {
 	rules reconcile.Rules
 	// begin and end bound the purchase times of the labels that must be billed.
 	begin, end time.Time
+	// latest is the latest day that has been evaluated, including this one.
+	latest invoice.Date
 	// isolated is true if stored invoices are ignored.
 	isolated bool
 	// saves is true if the result will be stored.
@@ -71,6 +79,11 @@ type evaluation struct {
 	// archived has the archived lines that have been needed so far. It is nil if the carrier has none.
 	archived *archive.Lines
 
+	// tolerances has the tolerances of the other partners that have set any.
+	tolerances map[string]map[invoice.Kind]reconcile.Tolerance
+
+	// own has those of the resolved invoices that are stored under the account.
+	own      []*reconcile.Version
 	copies   []*reconcile.Copy
 	resolved reconcile.Resolution
 	bills    map[reconcile.InvoiceKey]*bill
@@ -118,13 +131,16 @@ func (s *Session) evaluate(ctx context.Context, r Request, emit func(reconcile.F
 	}
 	defer e.rollback(ctx)
 	steps := []step{
-		e.checkInputs, e.stage, e.loadApprovals, e.byHash(e.stageDisputes, e.sumInvoices, e.matchPlain), e.loadAllocations,
+		e.checkInputs, e.stage, e.loadDecisions, e.byHash(e.stageDisputes, e.sumInvoices, e.matchPlain), e.loadAllocations,
 		e.byHash(e.matchRest), e.total, e.addCreditsToPayables, e.checkAccounts,
 	}
 	if !r.Books {
 		steps = append(steps, e.checkRecords, e.byHash(e.checkDoubts), e.carryPurged)
 	}
 	err = inOrder(ctx, append(steps, e.findings.flush)...)
+	for _, costs := range []map[Cost]int64{e.Costs, e.Credited, e.Recorded} {
+		maps.DeleteFunc(costs, func(c Cost, _ int64) bool { return c.Carrier != e.Carrier })
+	}
 	if err == nil && e.saves {
 		err = s.saveAfter(ctx, e.tx, e.save)
 	}
@@ -149,13 +165,19 @@ func (s *Session) begin(ctx context.Context, r Request, emit func(reconcile.Find
 	}
 	var now time.Time
 	err = e.tx.QueryRow(ctx, `
-		SELECT now(), max(as_of) FILTER (WHERE as_of < $2), coalesce(max(as_of) > $2, false) FROM reconcile_runs WHERE carrier = $1`,
-		r.Carrier, record.Day(r.AsOf)).Scan(&now, record.Date(&e.PreviousAsOf), &e.LookBack)
+		SELECT now(), max(as_of) FILTER (WHERE as_of < $2), greatest(max(as_of), $2) FROM reconcile_runs WHERE carrier = $1`,
+		r.Carrier, record.Day(r.AsOf)).Scan(&now, record.Date(&e.PreviousAsOf), record.Date(&e.latest))
+	e.LookBack = e.latest > r.AsOf
 	e.rules.KeysSince = now.Add(-r.KeyTTL)
 	e.saves = s.mode == Keep && !e.LookBack
 	e.Incremental = r.Incremental && e.saves
 	e.credits.unapplied = make(map[int64]reconcile.Allocation)
-	e.findings = tracker{tx: e.tx, asOf: r.AsOf, emit: emit, stateless: s.mode == Isolated, unreliable: make(map[reconcile.InvoiceKey]bool)}
+	e.findings = tracker{
+		tx: e.tx, carrier: r.Carrier, asOf: r.AsOf, emit: emit, stateless: s.mode == Isolated, unreliable: make(map[reconcile.InvoiceKey]bool),
+	}
+	if err == nil {
+		err = e.loadPartners(ctx, s)
+	}
 	if err == nil {
 		err = inOrder(ctx, e.createTables, e.openArchive, func(ctx context.Context) error { return e.resume(ctx, now) })
 	}
@@ -170,7 +192,7 @@ func (e *evaluation) rollback(ctx context.Context) { _ = e.tx.Rollback(context.W
 
 func (e *evaluation) find(ctx context.Context, findings ...reconcile.Finding) error {
 	for _, f := range findings {
-		f.Carrier = e.Carrier
+		f.Carrier = cmp.Or(f.Carrier, e.Carrier)
 		if err := e.findings.add(ctx, f); err != nil {
 			return err
 		}

@@ -16,12 +16,12 @@ import (
 // rejectionQuery reads the rows and files that could not be read. If no row of a file could, its
 // rejections are reported once per cause.
 const rejectionQuery = `
-	SELECT f.file_id, f.name, f.id_name, f.sha256, min(r.row_no), r.fault, (array_agg(r.advice ORDER BY r.row_no))[1],
+	SELECT f.file_id, f.carrier, f.name, f.id_name, f.sha256, min(r.row_no), r.fault, (array_agg(r.advice ORDER BY r.row_no))[1],
 		count(*), array_agg(DISTINCT r.invoice_hash)
 	FROM invoice_rejections r JOIN invoice_files f USING (file_id)
-	WHERE f.carrier = @carrier AND NOT f.superseded AND f.sha256 NOT IN ` + record.Withdrawn + `
+	WHERE f.carrier = ANY (@billers) AND NOT f.superseded AND f.sha256 NOT IN ` + record.Withdrawn + `
 	GROUP BY f.file_id, r.fault, r.column_name, CASE WHEN f.lines > 0 THEN r.row_no END
-	ORDER BY f.name COLLATE "C", f.sha256, 5`
+	ORDER BY f.name COLLATE "C", f.sha256, 6`
 
 // unstoredQuery reads findings about content that an earlier release reported without storing it.
 // They stand until the file is ingested again.
@@ -30,7 +30,7 @@ var unstoredQuery = `
 	FROM findings f
 	WHERE carrier = @carrier AND state IN ` + activeStates + ` AND first_seen <= @as_of AND CASE
 		WHEN kind = 'invoice_changed' THEN NOT EXISTS (
-			SELECT FROM invoices i WHERE i.carrier = f.carrier AND f.content = ANY (i.digests || i.content))
+			SELECT FROM invoices i WHERE i.carrier = ANY (@billers) AND f.content = ANY (i.digests || i.content))
 		WHEN kind IN ('row_rejected', 'id_corrupted', 'file_unreadable', 'column_missing') THEN why <> 'row_foreign' AND advice = '' AND EXISTS (
 			SELECT FROM invoice_files i
 			WHERE i.carrier = f.carrier AND i.options = '' AND NOT i.superseded AND i.sha256 NOT IN ` + record.Withdrawn + `
@@ -61,6 +61,10 @@ func (e *evaluation) listFiles(ctx context.Context) error {
 		if f.Withdrawn {
 			listed.Notes = append(slices.Clip(listed.Notes), "withdrawn, so it does not count: see `reconcile files restore`")
 		}
+		id := f.IDs[e.Carrier]
+		if at := slices.IndexFunc(e.copies, func(c *reconcile.Copy) bool { return id != 0 && c.FileID == id && c.Carrier != e.Carrier }); at >= 0 {
+			listed.Notes = append(slices.Clip(listed.Notes), "its invoice is already stored under "+e.copies[at].Carrier+", and counts there")
+		}
 		if f.Refused != nil {
 			listed.Refused = f.Refused.Advice
 			if f.Refused.Fault == invoice.FileEmpty {
@@ -78,7 +82,6 @@ func (e *evaluation) listFiles(ctx context.Context) error {
 			findings = append(findings, found)
 			e.findings.undecidable = append(e.findings.undecidable, found.ID)
 		}
-		id := f.IDs[e.Carrier]
 		for _, c := range e.copies {
 			if c.FileID == id && f.Known && c.File != f.Name {
 				findings = append(findings, c.Resent(f.Name))
@@ -125,8 +128,8 @@ func (e *evaluation) scanRejection(replaced func(file, invoiceHash int64) bool) 
 		var name string
 		var hashes []int64
 		var r invoice.Rejection
-		input := reconcile.Input{Carrier: e.Carrier}
-		err = row.Scan(&file, &name, &input.Name, &input.SHA256, &r.Source.Row, &r.Fault, &r.Advice, &count, &hashes)
+		var input reconcile.Input
+		err = row.Scan(&file, &input.Carrier, &name, &input.Name, &input.SHA256, &r.Source.Row, &r.Fault, &r.Advice, &count, &hashes)
 		if count > 1 {
 			r.Advice += fmt.Sprintf(" (%d rows)", count)
 		}

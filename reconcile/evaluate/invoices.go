@@ -45,20 +45,24 @@ func (e *evaluation) resolve(ctx context.Context) (err error) {
 	rows, _ := e.tx.Query(ctx, `
 		SELECT `+selected.SQL()+`
 		FROM invoices i LEFT JOIN invoice_files f USING (file_id)
-		WHERE i.carrier = $1 AND NOT i.superseded AND coalesce(f.sha256, '') NOT IN `+record.Withdrawn+`
+		WHERE i.carrier = ANY ($1) AND NOT i.superseded AND coalesce(f.sha256, '') NOT IN `+record.Withdrawn+`
 			-- An earlier release stored an invoice in parts as one copy.
 			AND (cardinality(digests) <= 1 OR NOT EXISTS (
 				SELECT FROM invoice_files w
 				WHERE w.sha256 IN `+record.Withdrawn+`
 					AND EXISTS (SELECT FROM invoice_lines s WHERE s.invoice_id = i.invoice_id AND s.file_id = w.file_id OFFSET 0)
 			))
-		ORDER BY invoice_id`, e.Carrier)
+		ORDER BY invoice_id`, e.partners.Billers)
 	e.copies, err = pgx.CollectRows(rows, func(row pgx.CollectableRow) (*reconcile.Copy, error) {
 		err := selected.Scan(row)
 		return new(c), err
 	})
 	if err != nil {
 		return fmt.Errorf("reading invoices: %w", err)
+	}
+	filedTwice, err := e.joinCopies(ctx)
+	if err != nil {
+		return err
 	}
 	resolver := reconcile.Resolver{
 		AsOf: e.AsOf, RoundingCents: e.Rules.RoundingMinor, Choices: make(map[int64]int),
@@ -68,11 +72,13 @@ func (e *evaluation) resolve(ctx context.Context) (err error) {
 	var rank int
 	err = e.each(ctx, `
 		SELECT digest, CASE WHEN accepted THEN row_number() OVER (ORDER BY decided_at) ELSE -1 END
-		FROM invoice_contents WHERE carrier = @carrier ORDER BY decided_at`,
+		FROM invoice_contents WHERE carrier = ANY (@billers) ORDER BY decided_at`,
 		[]any{&content, &rank}, func() { resolver.Choices[content] = rank })
 	if err == nil {
 		e.resolved, err = resolver.Resolve(e.copies)
 	}
+	e.resolved.Findings = append(e.resolved.Findings, filedTwice...)
+	e.own = slices.DeleteFunc(slices.Clone(e.resolved.Versions), func(v *reconcile.Version) bool { return v.Carrier != e.Carrier })
 	return err
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"iter"
+	"slices"
 	"time"
 
 	"waybill/internal/platform/columns"
@@ -15,7 +16,7 @@ import (
 // the parcel after all, because a person's verdict has ended the intent or a restore concerned it.
 const risked = `EXISTS (
 	SELECT FROM risked_calls r
-	WHERE r.intent_id = i.intent_id AND r.carrier = @carrier
+	WHERE r.intent_id = i.intent_id AND r.carrier = ANY (@partners)
 		AND NOT EXISTS (SELECT FROM label_intents o WHERE o.intent_id = r.intent_id AND (o.finished_at IS NULL OR o.recovery_id IS NOT NULL))
 		AND NOT EXISTS (
 			SELECT FROM carrier_calls c
@@ -31,6 +32,7 @@ func (e *evaluation) charges(ctx context.Context) iter.Seq2[reconcile.Charge, er
 	selected := columns.List{
 		columns.Read("(SELECT name FROM invoice_files f WHERE f.file_id = s.file_id)", &row.Source.File),
 		columns.Read("s.row_no", &row.Source.Row),
+		columns.Read("s.carrier", &row.Carrier),
 		columns.Read("s.account", &row.Account),
 		columns.Read("s.invoice_no", &row.InvoiceNo),
 		columns.Read("s.invoice_date", &row.InvoiceDate),
@@ -68,10 +70,10 @@ func (e *evaluation) charges(ctx context.Context) iter.Seq2[reconcile.Charge, er
 		) AS i ON true
 		WHERE `+e.among(`coalesce(sh.shipment, key)`)+`
 		ORDER BY shipment, CASE key WHEN '' THEN reconcile_key(s.account) END COLLATE "C",
-			s.account COLLATE "C", s.invoice_no COLLATE "C", s.line_no COLLATE "C", s.part_no, s.row_no`,
+			s.account COLLATE "C", s.invoice_no COLLATE "C", s.line_no COLLATE "C", s.carrier COLLATE "C", s.part_no, s.row_no`,
 		scanThen(selected, func() reconcile.Charge {
 			c := row
-			if c.Carrier = e.Carrier; hint.IntentID != "" {
+			if hint.IntentID != "" {
 				c.Hint = new(hint)
 			}
 			if b := e.billOf(&c); b != nil {
@@ -82,7 +84,7 @@ func (e *evaluation) charges(ctx context.Context) iter.Seq2[reconcile.Charge, er
 }
 
 // mustBeBilled is true of a label "l" that is expected on an invoice. Others count only if billed.
-const mustBeBilled = `(l.bought_at >= @begin AND l.bought_at < @end AND NOT l.test_mode)`
+const mustBeBilled = `(l.bought_at >= @begin AND l.bought_at < @end AND NOT l.test_mode AND NOT l.other_payer)`
 
 // labelsToBill reads the labels that are not plain, in group order, as they were on the as-of day.
 func (e *evaluation) labelsToBill(ctx context.Context) iter.Seq2[reconcile.Label, error] {
@@ -91,6 +93,8 @@ func (e *evaluation) labelsToBill(ctx context.Context) iter.Seq2[reconcile.Label
 		columns.Read(labelNumber, &l.TrackingNo), // It replaces the number that labelColumns has read.
 		columns.Read(`coalesce(sh.shipment, `+labelKey+`) COLLATE "C" AS shipment`, &l.Shipment),
 		columns.Read("l.billed_on_use", &l.BilledOnUse),
+		columns.Read("(l.carrier = ANY (@resellers)) IS TRUE", &l.Resold),
+		columns.Read("l.other_payer", &l.OtherPayer),
 		columns.Read("l.discarded IS NOT NULL", &l.Discarded),
 		columns.Read("NOT "+mustBeBilled, &l.Exempt),
 		columns.Read(`CASE WHEN l.pieces > 1 THEN (
@@ -102,7 +106,8 @@ func (e *evaluation) labelsToBill(ctx context.Context) iter.Seq2[reconcile.Label
 		FROM scope_labels l
 		LEFT JOIN staged_numbers n ON n.key = `+labelKey+`
 		LEFT JOIN staged_shipments sh ON sh.key = n.key
-		WHERE l.carrier = @carrier AND coalesce(NOT n.plain, `+mustBeBilled+`) AND `+e.among(`coalesce(sh.shipment, `+labelKey+`)`)+`
+		WHERE l.carrier = ANY (@partners) AND coalesce(NOT n.plain, l.carrier = @carrier AND `+mustBeBilled+`)
+			AND `+e.among(`coalesce(sh.shipment, `+labelKey+`)`)+`
 		ORDER BY shipment, l.bought_at, l.label_id`,
 		scanThen(selected, func() reconcile.Label {
 			if !l.VoidedAt.Before(e.end) {
@@ -143,18 +148,27 @@ func (e *evaluation) matchRest(ctx context.Context) error {
 func (e *evaluation) match(ctx context.Context, group reconcile.Group) error {
 	e.Progress.Add(len(group.Charges))
 	group, repeats, conflicts := group.WithoutRepeats()
-	verdict := e.rules.Judge(group)
-	verdict.Findings = append(verdict.Findings, conflicts...)
-	e.tally.addVerdict(group.TrackingNo, verdict, repeats, e.billOf)
-	e.addCosts(verdict)
-	if e.OnBalance != nil {
-		for _, b := range verdict.Balances {
+	verdict := e.rulesFor(group).Judge(group)
+	// Only a partner's own evaluation reports its findings.
+	verdict.Findings = slices.DeleteFunc(append(verdict.Findings, conflicts...), func(f reconcile.Finding) bool { return f.Carrier != e.Carrier })
+	return e.keep(ctx, group.TrackingNo, verdict, repeats)
+}
+
+// keep records the part of a verdict that is about the account's own invoices and labels.
+func (e *evaluation) keep(ctx context.Context, key string, v reconcile.Verdict, repeats []reconcile.Charge) error {
+	for i := range v.Findings {
+		v.Findings[i].GroupKey = key
+	}
+	e.addVerdict(key, v, repeats)
+	e.addCosts(v)
+	for _, b := range v.Balances {
+		if e.OnBalance != nil && b.Carrier == e.Carrier {
 			if err := e.OnBalance(b); err != nil {
 				return err
 			}
 		}
 	}
-	return cmp.Or(e.find(ctx, verdict.Findings...), e.stageCredits(ctx, group.TrackingNo, verdict), e.tally.flush(ctx, e.tx, batchRows))
+	return cmp.Or(e.find(ctx, v.Findings...), e.stageCredits(ctx, key, v), e.tally.flush(ctx, e.tx, batchRows))
 }
 
 // maxAccountLines bounds the memory of an account's balance. It is reached only by files that lack their tracking numbers.

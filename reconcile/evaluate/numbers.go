@@ -19,7 +19,7 @@ const numbersQuery = `
 			max(coalesce(nullif(ship_date, 0), invoice_date)) AS last_day,
 			min(bill_no) = max(bill_no)
 				AND bool_or(kind = 'freight')
-				AND bool_and(kind = ANY (@price_kinds) AND NOT correction AND (cents >= 0 OR kind = 'accessorial')
+				AND bool_and(kind = ANY (@price_kinds) AND kind <> 'unknown' AND NOT correction AND (cents >= 0 OR kind = 'accessorial')
 					AND tracking_no <> '' AND master_no IN ('', tracking_no) AND original_no IN ('', tracking_no))
 				-- No discount is large enough to be taken for the credit of a surcharge.
 				AND coalesce(min(cents) FILTER (WHERE kind = 'accessorial' AND cents > 0)
@@ -31,13 +31,13 @@ const numbersQuery = `
 		UNION
 		SELECT shipment, true FROM staged_shipments
 	), bought AS (
-		SELECT ` + labelKey + ` COLLATE "C" AS key, account, currency, cost_cents, shop,
+		SELECT ` + labelKey + ` COLLATE "C" AS key, carrier, account, currency, cost_cents, shop,
 			(bought_at AT TIME ZONE 'UTC')::date - date '1970-01-01' AS day,
-			voided_at IS NULL AND discarded IS NULL AND NOT test_mode AS ordinary
+			voided_at IS NULL AND discarded IS NULL AND NOT test_mode AND NOT other_payer AS ordinary
 		FROM scope_labels l
-		WHERE carrier = @carrier
+		WHERE carrier = ANY (@partners)
 	)
-	SELECT key, min(n.bill_no) AS bill_no, min(n.lines) AS lines, min(n.cents) AS cents, min(l.shop) AS shop,
+	SELECT key, min(n.bill_no) AS bill_no, min(n.lines) AS lines, min(n.cents) AS cents, min(l.shop) AS shop, bool_or(l.carrier = @carrier) AS own,
 		@shortcut AND count(*) = 1 AND bool_and(
 			n.plain AND s.together IS NULL AND l.ordinary AND l.currency = b.currency AND l.cost_cents = n.cents
 			AND (l.account = b.account OR reconcile_key(l.account) = reconcile_key(b.account))
@@ -60,11 +60,14 @@ func (e *evaluation) matchPlain(ctx context.Context) error {
 	}
 	var bill, labels, lines, cents int64
 	var currency string
+	var own bool
 	return e.each(ctx, `
 		SELECT n.*, b.currency
-		FROM (SELECT bill_no, count(*), sum(lines), sum(cents) FROM staged_numbers WHERE plain GROUP BY 1) AS n
-		JOIN staged_bills b ON b.invoice_id = n.bill_no`, []any{&bill, &labels, &lines, &cents, &currency}, func() {
+		FROM (SELECT bill_no, own, count(*), sum(lines), sum(cents) FROM staged_numbers WHERE plain GROUP BY 1, 2) AS n
+		JOIN staged_bills b ON b.invoice_id = n.bill_no`, []any{&bill, &own, &labels, &lines, &cents, &currency}, func() {
 		e.tally.add(resultKey{Bill: bill, Outcome: reconcile.Matched.String()}, reconcile.Sum{Count: lines, Cents: cents})
-		e.tally.add(resultKey{Outcome: string(reconcile.Billed), Currency: currency}, reconcile.Sum{Count: labels, Cents: cents})
+		if own {
+			e.tally.add(resultKey{Outcome: string(reconcile.Billed), Currency: currency}, reconcile.Sum{Count: labels, Cents: cents})
+		}
 	})
 }

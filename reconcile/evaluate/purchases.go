@@ -131,7 +131,7 @@ func (e *evaluation) checkUnconfirmed() step {
 			SELECT s.reference FROM named s
 			WHERE NOT EXISTS (
 				SELECT FROM scope_labels l
-				WHERE l.carrier = @carrier AND `+labelKey+` = s.key AND reconcile_key(l.account) = reconcile_key(s.account)
+				WHERE l.carrier = ANY (@partners) AND `+labelKey+` = s.key AND reconcile_key(l.account) = reconcile_key(s.account)
 					AND coalesce(nullif(s.ship_date, 0), s.invoice_date) - ((l.bought_at AT TIME ZONE @zone)::date - date '1970-01-01')
 						BETWEEN 0 - @early AND @late
 			)

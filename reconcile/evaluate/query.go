@@ -25,9 +25,10 @@ func (e *evaluation) args() pgx.NamedArgs {
 	return pgx.NamedArgs{
 		"carrier": e.Carrier, "as_of": record.Day(e.AsOf), "begin": e.begin, "end": e.end, "zone": e.rules.Zone.String(),
 		"early": reconcile.EarlyDays, "late": e.rules.LateBy(), "keys_since": e.rules.KeysSince, "key_ttl": e.KeyTTL,
-		"price_kinds": invoice.PriceKinds(), "charges": e.Rules.Charges, "actor": Actor, "shortcut": !e.withoutShortcut,
+		"price_kinds": append(invoice.PriceKinds(), invoice.Unknown), "charges": e.Rules.Charges, "actor": Actor, "shortcut": !e.withoutShortcut,
 		"watermark": previous.Watermark, "last_call": previous.LastCall, "next_watermark": e.next.Watermark,
 		"undecidable": e.findings.undecidable, "hold_all": reconcile.HoldAll, "only_keys": e.onlyKeys,
+		"partners": e.partners.Names, "billers": e.partners.Billers, "resellers": e.partners.Resellers,
 	}
 }
 

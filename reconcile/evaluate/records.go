@@ -70,6 +70,7 @@ func (e *evaluation) checkCompletedKeys() step {
 			}
 			e.CompletedKeys++
 			f, _ := e.rules.JudgeKey(key, orNil(l))
+			f.Carrier = e.Carrier // An inconsistent label may name another account.
 			return f
 		}))
 }
@@ -91,6 +92,7 @@ func (e *evaluation) checkIntents() step {
 		ORDER BY i.created_at, i.intent_id`,
 		scanThen(selected, func() reconcile.Finding {
 			f, _ := e.rules.JudgeIntent(i, orNil(l))
+			f.Carrier = e.Carrier
 			return f
 		}))
 }

@@ -33,7 +33,7 @@ type Rules struct {
 	// Accounts lists the expected account numbers. If it is empty, any account is accepted.
 	Accounts []accountRules `yaml:"accounts"`
 
-	// Tolerances are by kind of charge; "price" is a label's price as a whole.
+	// Tolerances are by kind of charge; "price" is a label's price as a whole, and "total" is the allowance for everything else.
 	Tolerances map[string]toleranceRules `yaml:"tolerances"`
 
 	// Charges gives the kind of charges by whole name or code. It overrides the built-in tables.
@@ -127,8 +127,12 @@ func (c Rules) checkCharges() error {
 	return nil
 }
 
-// graceDays is how long a carrier may take to bill or credit where nobody says otherwise.
+// graceDays is how long a carrier may take to bill a label by default.
 const graceDays = 14
+
+// refundDays is how long the refund of a void label may take by default. EasyPost documents 15 to 30 days:
+// https://docs.easypost.com/docs/shipments/shipping-refund
+const refundDays = 35
 
 // grace are the days of grace.
 func (c Rules) grace() int { return *cmp.Or(c.GraceDays, new(graceDays)) }
@@ -171,8 +175,8 @@ func (c Rules) tolerances() (map[invoice.Kind]reconcile.Tolerance, error) {
 	out := make(map[invoice.Kind]reconcile.Tolerance, len(c.Tolerances))
 	for name, t := range c.Tolerances {
 		kind, known := invoice.ParseKind(name)
-		if !known && name != string(reconcile.Price) {
-			return nil, fmt.Errorf("tolerances.%s is neither a charge kind nor %s", name, reconcile.Price)
+		if !known && kind != reconcile.Price && kind != reconcile.Total {
+			return nil, fmt.Errorf("tolerances.%s is neither a charge kind nor %s or %s", name, reconcile.Price, reconcile.Total)
 		}
 		over, err := t.Over.allowance()
 		if err != nil {
@@ -182,7 +186,7 @@ func (c Rules) tolerances() (map[invoice.Kind]reconcile.Tolerance, error) {
 		if err != nil {
 			return nil, fmt.Errorf("tolerances.%s.under: %w", name, err)
 		}
-		out[cmp.Or(kind, reconcile.Price)] = reconcile.Tolerance{Over: over, Under: under}
+		out[kind] = reconcile.Tolerance{Over: over, Under: under}
 	}
 	return out, nil
 }
@@ -204,7 +208,8 @@ func (r Request) matching() (reconcile.Rules, error) {
 	zone, zoneErr := time.LoadLocation(r.Timezone)
 	tolerances, err := r.Rules.tolerances()
 	return reconcile.Rules{
-		AsOf: r.AsOf, GraceDays: r.Rules.grace(), Zone: zone, Tolerances: tolerances,
+		AsOf: r.AsOf, Since: r.Since, GraceDays: r.Rules.grace(), RefundDays: *cmp.Or(r.Rules.GraceDays, new(refundDays)),
+		Zone: zone, Tolerances: tolerances,
 		LateDays: r.Rules.LateDays, DisputeDays: r.Rules.DisputeDays, DoubtDays: r.Rules.DoubtDays, Limits: reconcile.Limits(r.Rules.Limits),
 	}, cmp.Or(zoneErr, err)
 }

@@ -20,7 +20,7 @@ const Actor = "reconcile"
 func (e *evaluation) save(ctx context.Context, tx pgx.Tx) error {
 	e.tx = tx
 	err := e.exec(ctx, "locking findings", readsArchive, `ANALYZE staged_findings (finding_id), staged_settled`,
-		`SELECT FROM findings WHERE carrier = @carrier AND state IN `+activeStates+` ORDER BY finding_id FOR UPDATE`)
+		`SELECT FROM findings WHERE carrier = @carrier AND state IN `+activeStates+` AND `+isExamined+` ORDER BY finding_id FOR UPDATE`)
 	if err != nil {
 		return err
 	}
@@ -45,9 +45,10 @@ const clearQuery = `
 		UPDATE findings f
 		SET state = 'cleared', cleared_on = @as_of,
 			cleared_from = CASE WHEN state IN ('new', 'open') THEN cleared_from ELSE state END,
-			credited_cents = CASE WHEN (invoice_no, tracking_no, line_no) IN (TABLE staged_settled) AND hold_cents < @hold_all
+			credited_cents = CASE WHEN hold_cents < @hold_all AND (finding_id IN (SELECT finding_id FROM staged_settled)
+					OR (invoice_no, tracking_no, line_no) IN (SELECT invoice_no, tracking_no, line_no FROM staged_settled))
 				THEN credited_cents + greatest(hold_cents, difference_cents + tax_cents) * (NOT settled)::integer ELSE 0 END
-		WHERE carrier = @carrier AND state IN ` + activeStates + ` AND first_seen <= @as_of
+		WHERE carrier = @carrier AND state IN ` + activeStates + ` AND first_seen <= @as_of AND ` + isExamined + `
 			AND NOT EXISTS (SELECT FROM staged_findings s WHERE s.finding_id = f.finding_id)
 			AND NOT EXISTS (
 				SELECT FROM scope_labels l
@@ -67,6 +68,9 @@ func (e *evaluation) saveFindings(ctx context.Context) error {
 		ON CONFLICT (finding_id) DO UPDATE
 		SET (`+record.Facts+`) = (excluded.`+strings.ReplaceAll(record.Facts, ",", ", excluded.")+`),
 			state = CASE WHEN f.state = 'new' AND f.first_seen < excluded.last_seen THEN 'open' ELSE f.state END,
+			-- An awaited refund changes with time, an unbilled label is accrued, and a charge that names an order follows that order.
+			dormant = (f.state, excluded.state) = ('acknowledged', 'acknowledged') AND excluded.key <> '' AND excluded.severity <> 'info'
+				AND (f.kind <> 'never_billed' OR f.written_off_on IS NOT NULL) AND (excluded.intent_id = '' OR excluded.label_id <> ''),
 			last_seen = greatest(excluded.last_seen, f.first_seen)`,
 		clearQuery, `INSERT INTO reconcile_runs (carrier, as_of) VALUES (@carrier, @as_of) ON CONFLICT DO NOTHING`)
 }
@@ -85,7 +89,7 @@ func (e *evaluation) saveInvoices(ctx context.Context) error {
 		return err
 	}
 	var rows [][]any
-	for _, v := range e.resolved.Versions {
+	for _, v := range e.own {
 		stated := &v.StatedCents
 		if v.Unstated {
 			stated = nil
@@ -118,8 +122,8 @@ func (e *evaluation) saveCheckpoint(ctx context.Context) error {
 	var next *checkpoint
 	if e.Incremental {
 		next = &e.next
-		statements = append(statements, `INSERT INTO reconcile_results SELECT @carrier, * FROM staged_results`)
 	}
+	statements = append(statements, `INSERT INTO reconcile_results SELECT @carrier, * FROM staged_results`)
 	if err := e.exec(ctx, "saving results", statements...); err != nil {
 		return err
 	}

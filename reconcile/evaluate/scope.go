@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"waybill/internal/operations/archive"
-	"waybill/reconcile/ingest"
 	"waybill/reconcile/store"
 )
 
@@ -22,8 +21,8 @@ const (
 	labelOfFinding = `CASE WHEN f.label_id ~ '^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$' THEN f.label_id::uuid END`
 )
 
-// scope creates the relations that all later queries read: scope_lines, scope_labels, scope_intents
-// and scope_calls. They are the whole tables, or the part that changed since the checkpoint.
+// scope creates the relations that all later queries read: scope_lines, scope_labels, scope_intents,
+// scope_calls and scope_findings. They are the whole tables, or the part that changed since the checkpoint.
 func (e *evaluation) scope(ctx context.Context) error {
 	if e.previous != nil {
 		return e.byIndex(e.seedScope, e.expandScope)(ctx)
@@ -35,8 +34,16 @@ func (e *evaluation) scope(ctx context.Context) error {
 		CREATE TEMPORARY VIEW scope_lines AS SELECT * FROM {lines} AS s;
 		CREATE TEMPORARY VIEW scope_labels AS TABLE all_labels;
 		CREATE TEMPORARY VIEW scope_intents AS TABLE label_intents;
-		CREATE TEMPORARY VIEW scope_calls AS TABLE carrier_calls`))
+		CREATE TEMPORARY VIEW scope_calls AS TABLE carrier_calls;
+		CREATE TEMPORARY VIEW scope_findings AS SELECT finding_id FROM findings`))
 }
+
+// A night examines a dormant finding only if its lines or labels have changed, because acknowledged findings accumulate
+// without limit. The exception is the latest few, so that reports show recent decisions.
+const (
+	isDormant        = `dormant AND state = 'acknowledged'`
+	repeatedFindings = `200`
+)
 
 // seedScope collects the keys of changed invoices, of new and newly voided labels, of void labels that were
 // scanned, of lines that name an intent in doubt, and of everything that was left open.
@@ -47,10 +54,16 @@ func (e *evaluation) seedScope(ctx context.Context) error {
 		CREATE TEMPORARY TABLE frontier (key text COLLATE "C");
 		CREATE TEMPORARY TABLE scope_lines (LIKE invoice_lines);
 		CREATE TEMPORARY TABLE scope_labels (LIKE all_labels)`, `
+		CREATE TEMPORARY TABLE scope_findings AS
+		SELECT finding_id, key, intent_id FROM findings WHERE carrier = @carrier AND state <> 'cleared' AND NOT (`+isDormant+`)
+		UNION ALL (
+			SELECT finding_id, key, intent_id FROM findings WHERE carrier = @carrier AND `+isDormant+`
+			ORDER BY first_seen DESC, finding_id DESC LIMIT `+repeatedFindings+`
+		)`, `
 		CREATE TEMPORARY TABLE active_intents AS
 		SELECT intent_id FROM carrier_calls WHERE call_id > @last_call
 		UNION
-		SELECT intent_id::uuid FROM findings WHERE carrier = @carrier AND state IN `+activeStates+` AND intent_id <> ''`,
+		SELECT intent_id::uuid FROM scope_findings WHERE intent_id <> ''`,
 		`ANALYZE active_intents`, `
 		INSERT INTO candidates
 		-- Labels are indexed by caller and time, so the callers are walked with a loose index scan.
@@ -69,15 +82,17 @@ func (e *evaluation) seedScope(ctx context.Context) error {
 			UNION ALL
 			SELECT l.* FROM active_intents JOIN labels l USING (intent_id)
 		) AS l
-		WHERE l.carrier = @carrier
+		WHERE l.carrier = ANY (@partners)
 		UNION ALL
-		SELECT `+labelKey+` FROM active_intents JOIN archived_orders l USING (intent_id) WHERE l.carrier = @carrier
+		SELECT `+labelKey+` FROM active_intents JOIN archived_orders l USING (intent_id) WHERE l.carrier = ANY (@partners)
 		UNION ALL
 		SELECT `+lineKey+`
 		FROM label_intents i JOIN invoice_lines s ON s.reference <> '' AND s.reference = i.reference
 		WHERE i.carrier = @carrier AND i.settled_by = 'person'
 		UNION ALL
 		SELECT key FROM reconcile_results WHERE carrier = @carrier AND outcome = 'recheck'
+		UNION ALL
+		SELECT key FROM scope_findings WHERE key <> ''
 		UNION ALL`+decidedKeys)
 	if err == nil {
 		err = e.load(ctx, `f.invoice_ids && $2::bigint[]`, e.changedCopies())
@@ -97,11 +112,11 @@ const expandQuery = `
 		RETURNING master_no, original_no, carrier_label_id
 	), found AS (
 		INSERT INTO scope_labels
-		SELECT l.* FROM frontier k JOIN all_labels l ON l.carrier = @carrier AND l.tracking_no = k.key COLLATE "default" AND k.key <> ''
+		SELECT l.* FROM frontier k JOIN all_labels l ON l.carrier = ANY (@partners) AND l.tracking_no = k.key COLLATE "default" AND k.key <> ''
 		UNION ALL
 		SELECT l.* FROM frontier k, LATERAL (
 			SELECT * FROM all_labels l WHERE ` + labelKey + ` = k.key AND l.tracking_no <> ` + labelKey + ` OFFSET 0
-		) AS l WHERE l.carrier = @carrier
+		) AS l WHERE l.carrier = ANY (@partners)
 		RETURNING label_id, pieces, carrier_label_id
 	)
 	INSERT INTO candidates
@@ -115,7 +130,7 @@ const expandQuery = `
 	UNION ALL
 	SELECT ` + pieceKey + ` FROM found JOIN label_pieces p USING (label_id) WHERE found.pieces > 1
 	UNION ALL
-	SELECT ` + labelKey + ` FROM frontier k JOIN label_pieces p ON ` + pieceKey + ` = k.key JOIN all_labels l USING (label_id) WHERE l.carrier = @carrier
+	SELECT ` + labelKey + ` FROM frontier k JOIN label_pieces p ON ` + pieceKey + ` = k.key JOIN all_labels l USING (label_id) WHERE l.carrier = ANY (@partners)
 	UNION ALL
 	SELECT ` + lineKey + ` FROM found JOIN {lines} s USING (carrier_label_id) WHERE s.carrier_label_id <> ''
 	UNION ALL
@@ -126,18 +141,24 @@ const expandQuery = `
 	SELECT ` + pieceKey + ` FROM lines s JOIN label_pieces p ON p.carrier_piece_id = s.carrier_label_id WHERE p.carrier_piece_id <> ''
 	UNION ALL
 	SELECT ` + labelKey + `
-	FROM lines s JOIN all_labels l ON l.carrier = @carrier AND l.account = ANY (@accounts) AND l.carrier_label_id = s.carrier_label_id
+	FROM lines s JOIN all_labels l ON l.carrier = ANY (@partners) AND l.account = ANY (@accounts) AND l.carrier_label_id = s.carrier_label_id
 	WHERE s.carrier_label_id <> ''`
 
 // expandScope follows links until every group of related numbers is whole. Each round adds at least
 // one key of a finite snapshot.
 func (e *evaluation) expandScope(ctx context.Context) error {
-	entries, err := store.New(e.tx).Entries(ctx, []ingest.Entry{{Name: e.Carrier}})
+	entries, err := store.New(e.tx).Entries(ctx, nil)
 	if err != nil {
 		return err
 	}
+	var accounts []string
+	for _, entry := range entries {
+		if slices.Contains(e.partners.Names, entry.Name) {
+			accounts = append(accounts, entry.Accounts...)
+		}
+	}
 	args := e.args()
-	args["accounts"] = entries[slices.IndexFunc(entries, func(entry ingest.Entry) bool { return entry.Name == e.Carrier })].Accounts
+	args["accounts"] = accounts
 	for more := true; more; {
 		if err := e.exec(ctx, "following links", `
 			TRUNCATE frontier;
@@ -163,5 +184,9 @@ func (e *evaluation) expandScope(ctx context.Context) error {
 		FROM (TABLE active_intents UNION SELECT intent_id FROM scope_labels) AS a JOIN label_intents USING (intent_id);
 		ANALYZE scope_intents (carrier);
 		CREATE TEMPORARY TABLE scope_calls AS SELECT c.* FROM scope_intents JOIN carrier_calls c USING (intent_id);
-		ANALYZE scope_calls`)
+		ANALYZE scope_calls`, `
+		INSERT INTO scope_findings
+		SELECT f.* FROM (TABLE scope_keys UNION SELECT '') AS k, LATERAL (
+			SELECT finding_id FROM findings f WHERE f.key = k.key AND carrier = ANY (@billers) OFFSET 0
+		) AS f`, `ANALYZE scope_findings (finding_id)`)
 }

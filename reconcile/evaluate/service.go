@@ -34,33 +34,47 @@ func (s Service) RefreshToday(ctx context.Context, name string, now time.Time, i
 	return s.refresh(ctx, name, initial, now)
 }
 
+// refresh also updates the partners, because the account's invoices bill their labels.
 func (s Service) refresh(ctx context.Context, name string, initial Settings, now time.Time) error {
+	partners, err := s.refreshOne(ctx, name, initial, now)
+	for _, partner := range partners {
+		if partner != name && err == nil {
+			// A partner that cannot be updated now is updated by its next run.
+			if _, err = s.refreshOne(ctx, partner, initial, now); errors.Is(err, ErrNeverRun) || errors.Is(err, ErrBusy) {
+				err = nil
+			}
+		}
+	}
+	return err
+}
+
+func (s Service) refreshOne(ctx context.Context, name string, initial Settings, now time.Time) (partners []string, err error) {
 	session, err := Open(ctx, s.Config, Keep)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	defer session.Close(ctx)
 	// The lock comes first, so that a run in progress cannot change the settings or the day.
 	if err := session.lock(ctx, name); err != nil {
-		return err
+		return nil, err
 	}
 	r, err := session.Saved(ctx, name)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if r.AsOf == 0 && r.saved == nil {
 		r.Settings = initial
 	}
 	zone, err := time.LoadLocation(r.Timezone)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	if r.AsOf = max(r.AsOf, invoice.DateOf(now, zone)); r.AsOf == 0 {
-		return ErrNeverRun
+		return nil, ErrNeverRun
 	}
 	r.Incremental = true
-	_, err = session.Evaluate(ctx, r, func(reconcile.Finding) error { return nil })
-	return err
+	outcome, err := session.Evaluate(ctx, r, func(reconcile.Finding) error { return nil })
+	return outcome.partners.Billers, err
 }
 
 // Saved returns a request with the carrier's saved settings, as of its latest evaluation. A carrier

@@ -3,7 +3,8 @@
 //
 // An evaluation resolves which copies of each invoice count (invoices.go), selects the tracking
 // numbers to examine (scope.go), matches the plain ones in SQL (numbers.go), passes the rest to the
-// rules of package reconcile (match.go), checks Waybill's own records, and saves the result (save.go).
+// rules of package reconcile (match.go), judges each invoice's small differences together (causes.go), checks Waybill's own
+// records, and saves the result (save.go). It also reads the accounts that share its invoices (partners.go).
 package evaluate
 
 import (

@@ -72,7 +72,7 @@ const provedQuery = `
 		AND reconcile_key(d.called_account) = reconcile_key(n.account)
 		AND p.cents > 0
 		AND p.cents <= coalesce((d.request ->> 'max_cost_cents')::bigint, p.cents)
-		AND NOT EXISTS (SELECT 1 FROM scope_labels l WHERE l.carrier = @carrier AND ` + labelKey + ` = reconcile_key(n.tracking_no))
+		AND NOT EXISTS (SELECT 1 FROM scope_labels l WHERE l.carrier = ANY (@partners) AND ` + labelKey + ` = reconcile_key(n.tracking_no))
 		-- The carrier has shown us this very label, and it was not taken: void, or for another address, or service. One whose
 		-- answer could not be read has no price, and one that only came too late no code. A search's match is what is being proved.
 		AND NOT EXISTS (

@@ -12,11 +12,12 @@ func (e *evaluation) createTables(ctx context.Context) error {
 	return e.exec(ctx, "creating temporary tables", `
 		SET LOCAL default_statistics_target = 10;
 		CREATE TEMPORARY TABLE staged_findings AS SELECT `+record.Columns+` FROM findings LIMIT 0;
-		CREATE TEMPORARY TABLE staged_results (key text, bill_no bigint, outcome text, currency text, count bigint, cents bigint);
-		CREATE TEMPORARY TABLE staged_settled (invoice_no text, tracking_no text, line_no text);
+		CREATE TEMPORARY TABLE staged_results (key text, bill_no bigint, outcome text, currency text, count bigint, cents bigint,
+			tracking_no text, quoted_cents bigint, credited_cents bigint);
+		CREATE TEMPORARY TABLE staged_settled (invoice_no text, tracking_no text, line_no text, finding_id text);
 		CREATE TEMPORARY TABLE staged_bills (
 			invoice_id bigint, bill_no bigint, part_no integer, account text, invoice_no text, currency text, invoice_date integer,
-			with_informative boolean, merge_key text, origin text, received integer, unstated boolean
+			with_informative boolean, merge_key text, origin text, received integer, unstated boolean, carrier text
 		)`)
 }
 
@@ -26,7 +27,7 @@ const linesView = `
 	CREATE TEMPORARY VIEW staged_lines AS
 	SELECT s.*, ` + lineKey + ` COLLATE "C" AS key
 	FROM (
-		SELECT b.bill_no, b.part_no, b.account, b.invoice_no, b.currency, b.invoice_date, b.origin, b.received, b.unstated, s.file_id, s.row_no,
+		SELECT b.bill_no, b.part_no, b.carrier, b.account, b.invoice_no, b.currency, b.invoice_date, b.origin, b.received, b.unstated, s.file_id, s.row_no,
 			s.line_no, %s AS kind, s.correction, s.master_no, s.original_no, s.carrier_label_id, s.reference, s.charge_text, s.cents,
 			coalesce(a.number, nullif(s.tracking_no, ''), s.carrier_label_id) AS tracking_no,
 			coalesce(s.ship_date - date '1970-01-01', 0) AS ship_date
@@ -51,7 +52,7 @@ const aliasesTable = `
 			FROM scope_labels l JOIN label_pieces p USING (label_id)
 			WHERE l.pieces > 1 AND p.carrier_piece_id NOT IN ('', ` + carriersID + `)
 		) AS named
-		WHERE carrier = @carrier AND carrier_label_id IN (SELECT carrier_label_id FROM scope_lines WHERE carrier_label_id <> '')
+		WHERE carrier = ANY (@partners) AND carrier_label_id IN (SELECT carrier_label_id FROM scope_lines WHERE carrier_label_id <> '')
 			AND EXISTS (SELECT FROM scope_lines WHERE carrier_label_id <> '')
 		WINDOW holders AS (PARTITION BY carrier_label_id COLLATE "C" ORDER BY day)
 	) AS held
@@ -100,7 +101,7 @@ func (e *evaluation) stageLines(ctx context.Context) error {
 			UNION ALL
 			SELECT `+pieceKey+`, `+labelKey+`
 			FROM scope_labels l JOIN label_pieces p USING (label_id)
-			WHERE l.carrier = @carrier AND l.pieces > 1 AND `+pieceKey+` IN (SELECT key FROM staged_lines)
+			WHERE l.carrier = ANY (@partners) AND l.pieces > 1 AND `+pieceKey+` IN (SELECT key FROM staged_lines)
 		) AS named
 		WHERE shipment <> key
 		GROUP BY key`, `
@@ -111,8 +112,9 @@ func (e *evaluation) stageLines(ctx context.Context) error {
 // bill is an invoice that counts. Its id, the bill number, is that of its first copy.
 type bill struct {
 	*reconcile.Version
-	id   int64
-	sums reconcile.InvoiceSums
+	id     int64
+	sums   reconcile.InvoiceSums
+	causes []reconcile.CauseTotal
 }
 
 func (e *evaluation) billOf(c *reconcile.Charge) *bill {
@@ -122,7 +124,7 @@ func (e *evaluation) billOf(c *reconcile.Charge) *bill {
 // detail says which of the stored lines count.
 func (b *bill) detail() record.InvoiceDetail {
 	key, ids := mergeKey(b.Parts)
-	d := record.InvoiceDetail{Copies: ids, Informative: b.Informative.Count == 0}
+	d := record.InvoiceDetail{Copies: ids, Informative: b.Informative.Count == 0, Causes: b.causes}
 	if b.Merged {
 		d.MergeKey = key
 	}
@@ -140,12 +142,12 @@ func (e *evaluation) stageBills(ctx context.Context) error {
 		parts, _ := mergeKey(v.Parts)
 		for i, p := range v.Parts {
 			rows = append(rows, []any{
-				p.ID, b.id, i, v.Account, v.InvoiceNo, v.Currency, int32(v.Date), d.Informative, d.MergeKey, p.Origin, int32(p.Received), v.Unstated,
+				p.ID, b.id, i, v.Account, v.InvoiceNo, v.Currency, int32(v.Date), d.Informative, d.MergeKey, p.Origin, int32(p.Received), v.Unstated, v.Carrier,
 			})
 			// A change to any part brings the whole invoice into scope.
-			e.next.Copies[p.ID] = fmt.Sprintf("%.12s %t %t", parts, d.Informative, v.Merged)
+			e.next.Copies[p.ID] = fmt.Sprintf("%.12s %t %t %s", parts, d.Informative, v.Merged, v.Carrier)
 		}
 	}
 	return copyRows(ctx, e.tx, "staged_bills",
-		"invoice_id, bill_no, part_no, account, invoice_no, currency, invoice_date, with_informative, merge_key, origin, received, unstated", rows)
+		"invoice_id, bill_no, part_no, account, invoice_no, currency, invoice_date, with_informative, merge_key, origin, received, unstated, carrier", rows)
 }

@@ -16,6 +16,8 @@ const sumsQuery = `
 	WHERE bill_no = ANY (@changed_bills) AND CASE kind
 		WHEN 'tax' THEN key = ''
 		WHEN 'invoice_level' THEN key = '' OR cents > @max_parcel_fee
+		WHEN 'unknown' THEN key = '' AND (invoice_no, line_no) NOT IN (
+			SELECT invoice_no, line_no FROM findings f WHERE f.key = '' AND f.kind = 'unknown_charge' AND f.carrier = ANY (@billers) AND ` + isDecided + `)
 		WHEN 'rounding' THEN cents > @max_rounding
 		WHEN 'transfer' THEN NOT unstated
 	END
@@ -33,6 +35,13 @@ const taxBaseQuery = `
 	) AS untaxed
 	GROUP BY 1`
 
+// volumeQuery counts the labels whose freight each invoice bills, and adds up their prices.
+const volumeQuery = `
+	SELECT bill_no, count(*), sum(cost_cents)
+	FROM (SELECT DISTINCT bill_no, key FROM staged_lines WHERE bill_no = ANY (@changed_bills) AND kind = 'freight' AND cents > 0 AND NOT correction) AS s
+	JOIN scope_labels l ON ` + labelKey + ` = s.key AND l.carrier = ANY (@partners)
+	GROUP BY 1`
+
 // sumInvoices computes the sums of the invoices that changed, whose lines are all in scope. Those of the
 // others come from the checkpoint.
 func (e *evaluation) sumInvoices(ctx context.Context) error {
@@ -40,8 +49,8 @@ func (e *evaluation) sumInvoices(ctx context.Context) error {
 	for _, b := range e.bills {
 		if e.previous == nil || e.previous.Copies[b.id] != e.next.Copies[b.id] {
 			changed = append(changed, b.id)
-		} else if sums, ok := e.previous.Sums[b.id]; ok {
-			e.next.Sums[b.id] = sums
+		} else {
+			e.next.Sums[b.id], e.next.Volumes[b.id] = e.previous.Sums[b.id], e.previous.Volumes[b.id]
 		}
 	}
 	var id int64
@@ -64,6 +73,10 @@ func (e *evaluation) sumInvoices(ctx context.Context) error {
 	}
 	if err != nil {
 		return fmt.Errorf("adding up tax and fees: %w", err)
+	}
+	var volume reconcile.Sum
+	if err := e.eachWith(ctx, volumeQuery, args, []any{&id, &volume.Count, &volume.Cents}, func() { e.next.Volumes[id] = volume }); err != nil {
+		return fmt.Errorf("counting the labels on invoices: %w", err)
 	}
 	if err := e.shareSurcharges(ctx, args); err != nil {
 		return fmt.Errorf("adding up surcharges on whole invoices: %w", err)

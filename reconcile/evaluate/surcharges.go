@@ -34,7 +34,7 @@ const shortfallQuery = `
 		SELECT coalesce(sh.shipment, ` + labelKey + `) COLLATE "C" AS shipment, account, currency, cost_cents,
 			(bought_at AT TIME ZONE @zone)::date - date '1970-01-01' AS day
 		FROM scope_labels l LEFT JOIN staged_shipments sh ON sh.key = ` + labelKey + `
-		WHERE carrier = @carrier
+		WHERE carrier = ANY (@partners)
 	), compared AS (
 		SELECT n.bill_no, count(l.shipment) AS labels, sum(l.cost_cents) - min(n.cents) AS shortfall
 		FROM billed n

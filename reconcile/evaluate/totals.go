@@ -47,7 +47,9 @@ func (k resultKey) implied() bool {
 type tally struct {
 	sums  map[resultKey]reconcile.Sum
 	keeps bool
-	rows  [][]any
+	// listsParcels stages the routine differences even without keeps, because findings list them.
+	listsParcels bool
+	rows         [][]any
 	// settled are the rows of staged_settled.
 	settled [][]any
 }
@@ -62,11 +64,40 @@ func minus(a, b reconcile.Sum) reconcile.Sum {
 
 func (t *tally) add(k resultKey, s reconcile.Sum) { t.sums[k] = plus(t.sums[k], s) }
 
-func (t *tally) addVerdict(key string, v reconcile.Verdict, repeats []reconcile.Charge, billOf func(*reconcile.Charge) *bill) {
-	add := func(k resultKey, cents int64) {
-		t.add(k, reconcile.Sum{Count: 1, Cents: cents})
-		if t.keeps && !k.implied() {
-			t.rows = append(t.rows, []any{key, k.Bill, k.Outcome, k.Currency, 1, cents})
+func (t *tally) addResult(key string, k resultKey, cents int64) {
+	t.add(k, reconcile.Sum{Count: 1, Cents: cents})
+	if t.keeps && !k.implied() {
+		t.rows = append(t.rows, []any{key, k.Bill, k.Outcome, k.Currency, 1, cents, nil, nil, nil})
+	}
+}
+
+func (e *evaluation) addVerdict(key string, v reconcile.Verdict, repeats []reconcile.Charge) {
+	t := &e.tally
+	e.addLines(key, v, repeats)
+	for _, d := range v.Differences {
+		if d.Line.Carrier == e.Carrier {
+			t.addDifference(key, e.billOf(d.Line).id, d)
+		}
+	}
+	for _, f := range v.Settled {
+		t.settled = append(t.settled, []any{f.InvoiceNo, f.TrackingNo, f.LineNo, f.ID})
+	}
+	for _, s := range v.Standings {
+		if s.Label.Carrier == e.Carrier {
+			t.addResult(key, resultKey{Outcome: string(s.State), Currency: s.Label.Cost.Currency}, s.Label.Cost.Cents)
+		}
+	}
+	// A stored finding with a key brings that key into scope by itself.
+	if slices.ContainsFunc(v.Findings, func(f reconcile.Finding) bool { return f.Tracked() && key == "" || f.Kind == reconcile.Pending }) {
+		t.addResult(key, resultKey{Outcome: recheck}, 0)
+	}
+}
+
+// addLines counts where the lines of the account's own invoices went, and what credits have settled.
+func (e *evaluation) addLines(key string, v reconcile.Verdict, repeats []reconcile.Charge) {
+	add := func(c *reconcile.Charge, outcome string, cents int64) {
+		if c.Carrier == e.Carrier {
+			e.tally.addResult(key, resultKey{Bill: e.billOf(c).id, Outcome: outcome}, cents)
 		}
 	}
 	for _, p := range v.Placements {
@@ -74,30 +105,21 @@ func (t *tally) addVerdict(key string, v reconcile.Verdict, repeats []reconcile.
 		if c.Kind == invoice.Transfer {
 			outcome = transfer
 		}
-		add(resultKey{Bill: billOf(c).id, Outcome: outcome}, c.Amount.Cents)
+		add(c, outcome, c.Amount.Cents)
 		if outcome, cents := inflow(c); outcome != "" {
-			add(resultKey{Bill: billOf(c).id, Outcome: outcome}, cents)
+			add(c, outcome, cents)
 		}
 	}
 	for _, c := range repeats {
-		add(resultKey{Bill: billOf(&c).id, Outcome: repeated}, c.Amount.Cents)
+		add(&c, repeated, c.Amount.Cents)
 	}
 	for _, a := range v.Applications {
-		add(resultKey{Bill: billOf(a.Charge).id, Outcome: credited}, a.Net+a.Tax)
+		add(a.Charge, credited, a.Net+a.Tax)
 		if a.Credit == nil {
-			add(resultKey{Bill: billOf(a.Charge).id, Outcome: recorded}, a.Net+a.Tax)
+			add(a.Charge, recorded, a.Net+a.Tax)
 		} else {
-			add(resultKey{Bill: billOf(a.Credit).id, Outcome: credited}, -a.Net-a.Tax)
+			add(a.Credit, credited, -a.Net-a.Tax)
 		}
-	}
-	for _, f := range v.Settled {
-		t.settled = append(t.settled, []any{f.InvoiceNo, f.TrackingNo, f.LineNo})
-	}
-	for _, s := range v.Standings {
-		add(resultKey{Outcome: string(s.State), Currency: s.Label.Cost.Currency}, s.Label.Cost.Cents)
-	}
-	if slices.ContainsFunc(v.Findings, func(f reconcile.Finding) bool { return f.Tracked() || f.Kind == reconcile.Pending }) {
-		add(resultKey{Outcome: recheck}, 0)
 	}
 }
 
@@ -108,8 +130,8 @@ func (t *tally) flush(ctx context.Context, tx pgx.Tx, atLeast int) error {
 	}
 	rows, settled := t.rows, t.settled
 	t.rows, t.settled = nil, nil
-	return cmp.Or(copyRows(ctx, tx, "staged_results", "key, bill_no, outcome, currency, count, cents", rows),
-		copyRows(ctx, tx, "staged_settled", "invoice_no, tracking_no, line_no", settled))
+	return cmp.Or(copyRows(ctx, tx, "staged_results", "key, bill_no, outcome, currency, count, cents, tracking_no, quoted_cents, credited_cents", rows),
+		copyRows(ctx, tx, "staged_settled", "invoice_no, tracking_no, line_no, finding_id", settled))
 }
 
 // total computes the totals of invoices and labels. A full evaluation has counted everything, and
@@ -123,7 +145,7 @@ func (e *evaluation) total(ctx context.Context) error {
 			e.next.Totals = append(e.next.Totals, result{k, sum})
 		}
 	}
-	for _, v := range e.resolved.Versions {
+	for _, v := range e.own {
 		e.totalInvoice(v.Invoice)
 		e.Invoices = append(e.Invoices, v.Invoice)
 		if v.Buckets[reconcile.Taxes].Cents != 0 {
@@ -132,7 +154,8 @@ func (e *evaluation) total(ctx context.Context) error {
 			}
 		}
 	}
-	err := cmp.Or(e.Check(), e.listPayables(ctx))
+	e.tally.keeps = false // Every evaluation judges the sums anew, so their results must not be carried over.
+	err := cmp.Or(e.Check(), e.explainInvoices(ctx), e.listPayables(ctx))
 	if e.OnlyFiles {
 		e.dropUnlisted()
 	}

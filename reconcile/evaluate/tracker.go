@@ -14,11 +14,16 @@ import (
 
 const activeStates = `('new', 'open', 'acknowledged', 'disputed', 'credited')`
 
+// isExamined is true of a finding that the evaluation would find if it still applied.
+const isExamined = `finding_id IN (SELECT finding_id FROM scope_findings)`
+
 // tracker gives findings their stored state, in batches, and stages them for saving.
 type tracker struct {
 	tx   pgx.Tx
 	asOf invoice.Date
 	emit func(reconcile.Finding) error
+	// carrier is the account whose findings are reported. Those about its partners' inputs only set unreliable and unread.
+	carrier string
 	// stateless leaves findings without a state.
 	stateless bool
 	// undecidable lists findings about this run's failed inputs, which no decision may hide.
@@ -48,13 +53,18 @@ func (t *tracker) flush(ctx context.Context) error {
 		f.Provisional = t.unreliable[f.InvoiceKey()]
 		if f.Tracked() && !t.stateless {
 			f = t.withState(f, stored[f.ID])
-			rows = append(rows, record.Values(f))
 		}
 		if f.Kind.Distrusts() && !f.State.Decided() {
 			t.unreliable[f.InvoiceKey()] = f.InvoiceNo != ""
 			t.unread = t.unread || f.Kind != reconcile.InvoiceNotFooting
 		}
 		t.unread = t.unread || f.Kind == reconcile.InvoiceOutsidePeriod && !f.State.Decided()
+		if f.Carrier != t.carrier {
+			continue
+		}
+		if f.Tracked() && !t.stateless {
+			rows = append(rows, record.Values(f))
+		}
 		if err := t.emit(f); err != nil {
 			return err
 		}
@@ -102,19 +112,4 @@ func (t *tracker) withState(f reconcile.Finding, stored record.Stored) reconcile
 		f.State, f.FirstSeen = reconcile.New, t.asOf
 	}
 	return f
-}
-
-// loadApprovals reads the held amounts that people have approved, so that credits go to the others first.
-func (e *evaluation) loadApprovals(ctx context.Context) error {
-	e.rules.Approvals = make(map[string]reconcile.Stake)
-	for s, err := range stream(ctx, e, "approvals", `
-		SELECT `+record.StoredColumns+` FROM findings
-		WHERE carrier = @carrier AND hold_cents > 0
-			AND (state = 'acknowledged' OR state IN ('open', 'cleared') AND cleared_from = 'acknowledged')`, record.ScanStored) {
-		if err != nil {
-			return err
-		}
-		e.rules.Approvals[s.ID] = s.Covered
-	}
-	return nil
 }

@@ -30,6 +30,9 @@ type Options struct {
 	Entries []Entry
 	// IDs maps the names of accounts to those of their entries. It is not encoded, so a rename rereads no file.
 	IDs map[string]string `json:"-"`
+	// Filings say where invoices are already stored, in order of preference. Skipped names the entries that are not reconciled.
+	Filings []Filing `json:"-"`
+	Skipped []string `json:"-"`
 
 	// Recall, if set, supplies the maps of files with remembered headings. See [Options.For].
 	Recall Recall `json:"-"`

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 	"strings"
-	"unicode"
 
 	"waybill/carrier/catalog"
 	"waybill/reconcile"
@@ -42,35 +41,52 @@ func (o Options) route(named, account string, builtIn bool) (entry, number strin
 	if !builtIn {
 		named = cmp.Or(o.IDs[strings.ToLower(named)], named)
 	}
-	best, top := Entry{Name: named}, 0
-	for _, e := range o.Entries {
-		if !builtIn && strings.EqualFold(e.Name, named) {
-			best = e
-			break
-		}
-		switch score := o.score(e, named, account, builtIn); {
-		case score > top:
-			best, top = e, score
-		case score == top:
-			best = Entry{Name: named}
-		}
-	}
+	best := o.choose(named, account, builtIn)
 	if account == "" && len(best.Accounts) == 1 {
 		account = best.Accounts[0]
 	}
 	return best.Name, cmp.Or(account, named)
 }
 
-// score rates an entry for a line: the account counts most, then the kind, then the requested entry.
-func (o Options) score(e Entry, kind, account string, builtIn bool) int {
-	owns := slices.ContainsFunc(e.Accounts, func(a string) bool { return account != "" && reconcile.SameAccount(a, account) })
-	sameKind := e.Kind == kind || e.Kind == "" && slices.Contains(strings.FieldsFunc(e.Name, unicode.IsPunct), kind)
-	if !sameKind && (!owns || !builtIn || e.Kind != "") {
+// choose returns the entry under which a company's invoices for an account number are stored. The number is empty for a wallet.
+// Among entries that share the billing account, the choice does not affect matching: see [Partners].
+func (o Options) choose(company, account string, builtIn bool) Entry {
+	if at := slices.IndexFunc(o.Entries, func(e Entry) bool { return strings.EqualFold(e.Name, company) }); at >= 0 && !builtIn {
+		return o.Entries[at]
+	}
+	best, top := Entry{Name: company}, 0
+	for _, e := range o.Entries {
+		switch score := o.score(e, company, account, builtIn); {
+		case score > top:
+			best, top = e, score
+		case score > 0 && score == top && account != "" && !e.owns(account):
+			best = Entry{Name: company}
+		}
+	}
+	if o.Carrier != "" {
+		return best
+	}
+	// The invoices of one billing account stay together, so that its credits and payments offset each other.
+	for _, f := range o.Filings {
+		at := slices.IndexFunc(o.Entries, func(e Entry) bool { return e.Name == f.Entry })
+		sameAccount := account == "" || reconcile.SameAccount(f.Account, account) && (at < 0 || o.Entries[at].owns(account))
+		if sameAccount && cmp.Or(f.company(), f.Entry) == company && !slices.Contains(o.Skipped, f.Entry) {
+			return Entry{Name: f.Entry, Accounts: []string{f.Account}}
+		}
+	}
+	return best
+}
+
+// score rates an entry for a line. Each condition outweighs all later ones.
+func (o Options) score(e Entry, company, account string, builtIn bool) (score int) {
+	billed, sameKind, requested := e.billedBy(company, account, builtIn), e.isKind(company), e.Name == o.Carrier
+	if !billed && !sameKind {
 		return 0
 	}
-	requested := e.Name == o.Carrier
-	score := 0
-	for _, holds := range []bool{owns || requested && len(e.Accounts) == 0, sameKind, requested, e.Name == kind} {
+	for _, holds := range []bool{
+		billed || requested && len(e.Accounts) == 0, requested && (sameKind || e.Kind != "" || e.Resells()),
+		!slices.Contains(o.Skipped, e.Name), sameKind, requested, e.owns(company), e.Name == company,
+	} {
 		if score *= 2; holds {
 			score++
 		}

@@ -69,7 +69,7 @@ const (
 	// Transfer moves money into or out of a prepaid account. It is not a cost.
 	Transfer Kind = "transfer"
 
-	// Unknown is a charge that the dialect does not know. It is kept, counted and reported.
+	// Unknown is a charge that the dialect does not know. It counts as a surcharge of its parcel, or else as an account fee.
 	Unknown Kind = "unknown"
 )
 
@@ -190,10 +190,13 @@ const (
 )
 
 // CostKind returns the kind under which the line is booked: [ImportTax] for duty whose name says that it is only
-// a tax on the goods, and otherwise its Kind.
+// a tax on the goods, [InvoiceLevel] for an unknown charge without a parcel, and otherwise its Kind.
 func (l Line) CostKind() Kind {
-	if l.Kind == Duty && namesOnlyTax(l.Text) {
+	switch {
+	case l.Kind == Duty && namesOnlyTax(l.Text):
 		return ImportTax
+	case l.Kind == Unknown && l.TrackingNo == "" && l.MasterTrackingNo == "":
+		return InvoiceLevel
 	}
 	return l.Kind
 }

@@ -114,7 +114,7 @@ func (n Night) reconcile(ctx context.Context, s *Summary) error {
 }
 
 func (n Night) evaluate(ctx context.Context, name string, collected []collection, s *Summary) error {
-	r := evaluate.Request{Carrier: name, AsOf: n.AsOf, Incremental: !n.Full}
+	r := evaluate.Request{Carrier: name, AsOf: n.AsOf, Incremental: !n.Full, AllRules: n.Config.rules}
 	if n.Config.Settle {
 		r.Settle = n.Settle
 	}

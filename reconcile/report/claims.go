@@ -58,17 +58,11 @@ func newClaims(to *files, p Parameters) *claims {
 	}
 }
 
-// isClaim reports whether a finding's held amount is ready to send to the carrier. Charges that are
-// plainly wrong are ready at once, and all others once a person has marked them as disputed.
+// isClaim reports whether a finding's held amount is ready to send to the carrier. Errors that Waybill's
+// records prove are ready at once, and all other charges once a person has marked them as disputed.
 func isClaim(f reconcile.Finding) bool {
-	switch {
-	case !holdsLines(f), ourLabelAdvice[f.Why] != "":
-		return false
-	case f.Provisional, guideTo(f.Kind).claim == "", slices.Contains([]reconcile.Kind{reconcile.PossibleDuplicateLine, reconcile.BilledNoLabel, reconcile.DisputedCharge}, f.Kind):
-		return f.State == reconcile.Disputed
-	default:
-		return true
-	}
+	proved := f.ReviewGroup() == reconcile.BillingErrors && f.Kind != reconcile.PossibleDuplicateLine && !f.Provisional
+	return holdsLines(f) && ourLabelAdvice[f.Why] == "" && (proved || f.State == reconcile.Disputed)
 }
 
 func holdsLines(f reconcile.Finding) bool { return f.Held() > 0 && f.Held() != reconcile.HoldAll }
@@ -168,6 +162,8 @@ func evidence(f reconcile.Finding, voided string) string {
 		return "The pieces of this shipment are together billed above the price agreed at purchase"
 	case f.Kind == reconcile.OverBilled:
 		return fmt.Sprintf("Agreed at purchase: %s %s", f.Expected.Decimal(), f.Expected.Currency)
+	case f.Kind == reconcile.SmallDifferences:
+		return plural(f.Parcels, "shipment is", "shipments are") + " billed above the price agreed at purchase: see the attached list"
 	case f.Kind == reconcile.BilledRisked:
 		return "Your response to this purchase never reached us, so the label was never printed"
 	case f.Kind == reconcile.Chargeback:

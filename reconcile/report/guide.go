@@ -15,7 +15,7 @@ type guide struct {
 	title string
 	// action is what to do about it.
 	action string
-	// claim is the reason to give to the carrier. It is empty for what is claimed only after review.
+	// claim is the reason to give to the carrier. If it is empty, the title is used.
 	claim string
 }
 
@@ -58,10 +58,13 @@ var ourLabelAdvice = map[reconcile.Reason]string{
 var reasonAdvice = map[reconcile.Reason]string{
 	reconcile.AboveLimit: "The amount is above its limit in the rules, and is withheld. Acknowledge the finding to approve it, or dispute it.",
 	reconcile.AboveShipmentCost: "The pieces of this shipment are on several invoices, and together cost more than its price. " +
-		"Claim the difference, which is withheld from the latest of them.",
+		"The difference is withheld from the latest of them. Acknowledge the finding if the charge is right. Otherwise dispute it.",
 	reconcile.CreditedTwice: "Someone has already allocated another credit of this amount to the charge. If that credit was for something else, " +
 		"undo its allocation. Otherwise acknowledge this finding.",
 	reconcile.ReturnedToSender: "Check that the parcel came back. If it did, acknowledge the finding to approve the charge. Otherwise dispute it.",
+	reconcile.UnderAnotherNumber: "The second charge has a new tracking number, as a return to sender does. " +
+		"If the parcel came back, acknowledge the finding. Otherwise dispute it.",
+	reconcile.BeforeSince: "No action needed. The parcel was shipped before Waybill's first day.",
 	reconcile.CreditAboveCharges: "The carrier credited more than it billed for this label, and may take the excess back. " +
 		"Check for a missing invoice.",
 }
@@ -94,7 +97,7 @@ var guides = map[reconcile.Kind]guide{
 	},
 	reconcile.OverBilled: {
 		title:  "Overbilled",
-		action: "Claim the difference. If one service is often overbilled, ask for the current rates.",
+		action: "Check the parcel's weight, size and address, and your rates. Acknowledge the finding if the charge is right. Otherwise dispute it.",
 		claim:  "Charged more than the agreed price",
 	},
 	reconcile.SmallDifferences: {
@@ -137,7 +140,7 @@ var guides = map[reconcile.Kind]guide{
 	},
 	reconcile.Chargeback: {
 		title:  "Charged back to us",
-		action: "Claim the charge, and pay once the carrier shows why the named payer did not.",
+		action: "Dispute the charge, and pay once the carrier shows why the named payer did not.",
 		claim:  "Charged to us in place of the payer named at shipping",
 	},
 	reconcile.InvoiceLevelCharge: {
@@ -146,7 +149,7 @@ var guides = map[reconcile.Kind]guide{
 	},
 	reconcile.UnknownCharge: {
 		title:  "Unknown charge",
-		action: "Ask the carrier what it is for, then add its name under charges in the rules file.",
+		action: "Ask the carrier what it is for, and then acknowledge or dispute it.",
 	},
 	reconcile.PriceUnknown: {
 		title:  "No price to compare",
@@ -232,6 +235,10 @@ var guides = map[reconcile.Kind]guide{
 	reconcile.InvoiceChanged: {
 		title:  "Two versions of an invoice",
 		action: "Ask the carrier which is valid. Accept this finding to use the version in its file, or acknowledge it to keep the other.",
+	},
+	reconcile.InvoiceFiledTwice: {
+		title:  "Invoice imported for two accounts",
+		action: "Move the payments and disputes of the other copy to this one, and then acknowledge the finding.",
 	},
 	reconcile.InvoiceResent: {
 		title:  "Invoice received again",

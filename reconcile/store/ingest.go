@@ -77,6 +77,9 @@ func (s *Store) Ingest(ctx context.Context, in Ingestion) ([]File, error) {
 		if w.Options, err = in.Options.For(ctx, f); err != nil {
 			return err
 		}
+		if w.Options, err = s.WithFilings(ctx, w.Options, f.SHA256); err != nil {
+			return err
+		}
 		err = pgx.BeginFunc(ctx, s.db, func(tx pgx.Tx) error { return w.write(ctx, tx) })
 		if errors.Is(err, errDiscard) {
 			w.result.IDs, w.result.Lines, err = nil, 0, nil

@@ -55,6 +55,11 @@ func (s *Store) Entries(ctx context.Context, configured []ingest.Entry) ([]inges
 	if err != nil {
 		return nil, err
 	}
+	return s.withLabelAccounts(ctx, byID(names, configured))
+}
+
+// withLabelAccounts merges the entries that have one id, and adds the carriers and accounts found on labels.
+func (s *Store) withLabelAccounts(ctx context.Context, known []ingest.Entry) ([]ingest.Entry, error) {
 	// A loose index scan: one probe per account.
 	rows, _ := s.db.Query(ctx, `
 		WITH RECURSIVE found AS (
@@ -65,7 +70,7 @@ func (s *Store) Entries(ctx context.Context, configured []ingest.Entry) ([]inges
 			) AS n
 		)
 		SELECT carrier, '', ARRAY[account] FROM (TABLE found UNION TABLE archived_accounts) AS sold`)
-	all, err := pgx.AppendRows(byID(names, configured), rows, pgx.RowToStructByPos[ingest.Entry])
+	all, err := pgx.AppendRows(known, rows, pgx.RowToStructByPos[ingest.Entry])
 	if err != nil {
 		return nil, fmt.Errorf("listing carrier accounts: %w", err)
 	}
@@ -93,12 +98,11 @@ func (s *Store) Carriers(ctx context.Context) ([]string, error) {
 func (s *Store) Billers(ctx context.Context) ([]string, error) {
 	entries, entriesErr := s.Entries(ctx, nil)
 	names, namesErr := s.Carriers(ctx)
-	rows, _ := s.db.Query(ctx, `SELECT carrier FROM reconcile_checkpoints WHERE skipped`)
-	skipped, err := pgx.AppendRows([]string{Unassigned}, rows, pgx.RowTo[string])
+	skipped, err := s.skipped(ctx)
 	for _, e := range entries {
 		names = append(names, e.Name)
 	}
-	names = slices.DeleteFunc(names, func(name string) bool { return slices.Contains(skipped, name) })
+	names = slices.DeleteFunc(names, func(name string) bool { return name == Unassigned || slices.Contains(skipped, name) })
 	return slices.Compact(slices.Sorted(slices.Values(names))), cmp.Or(entriesErr, namesErr, err)
 }
 

@@ -29,7 +29,7 @@ func ScanFixedOffsets(rows pgx.Rows) (*reconcile.FixedOffsets, error) {
 //
 //nolint:gosec // G101 takes "credit" for a credential.
 const CreditedWithoutAmount = `(
-	f.state = 'credited' AND f.invoice_no <> '' AND f.kind NOT IN ('invoice_not_footing', 'invoice_changed', 'account_unknown')
+	f.state = 'credited' AND f.invoice_no <> '' AND f.kind NOT IN ('invoice_not_footing', 'invoice_changed', 'account_unknown', 'invoice_filed_twice')
 		AND (f.hold_cents > 0 OR f.difference_cents > 0)
 		AND NOT EXISTS (SELECT FROM allocations a WHERE a.target_id = f.finding_id AND a.fixed_by = '')
 )`
