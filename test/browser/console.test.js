@@ -122,6 +122,43 @@ async function importInvoice(number, day, lines) {
   await button('Import as shown').click();
 }
 
+async function decideGroup(title, action, count) {
+  await button(`Decide: ${title}, fedex`).click();
+  await page.getByRole('dialog').getByLabel('Decision').selectOption(action);
+  await page.getByRole('dialog').getByLabel('Note').fill('Reviewed');
+  await Promise.all([page.waitForEvent('load'), button(`Apply to ${count}`).click()]);
+  await see(`Updated ${count}.`);
+}
+
+// Stores FedEx labels for 12.00 each, and returns their invoice lines with the differences of an ordinary week.
+function shipWeek(parcels) {
+  app.sql(`
+    CREATE TEMP TABLE seed AS
+    SELECT n, gen_random_uuid() AS label, gen_random_uuid() AS intent, now() - interval '3 days' AS at FROM generate_series(700001, 700000 + ${parcels}) AS n;
+    INSERT INTO label_intents (intent_id, caller_id, idem_key, request_hash, request_id, order_id, parcel_no, label_version,
+      carrier, reference, request, state, label_id, created_at, finished_at)
+    SELECT intent, 'shop', 'k' || n, sha256(''), 'r', n, 1, 1, 'fedex', 'REF' || n, '{}', 'purchased', label, at, at FROM seed;
+    INSERT INTO labels (label_id, intent_id, caller_id, order_id, parcel_no, label_version, carrier, account, service, tracking_no,
+      cost_cents, currency, label_format, created_by_key, carrier_key, reference, carrier_label_id, learned_by, bought_at)
+    SELECT label, intent, 'shop', n, 1, 1, 'fedex', (SELECT min(account) FROM labels WHERE carrier = 'fedex'), 'ground', '770000' || n,
+      1200, 'USD', 'pdf', 'k' || n, 'carrier:shop:k' || n, 'REF' || n, 'shp_' || n, 'call', at FROM seed;
+    ANALYZE labels, label_intents`);
+  const lines = [['invoice_level', '', 'Weekly pickup', 1500]];
+  // Each difference is on so many of 1,000 parcels.
+  const differences = [
+    [123, 'residential', 'Residential', 366], [20, 'weight', 'Weight correction', 240], [11, 'weight', 'Weight correction', 1480],
+    [4, 'address_correction', 'Address correction', 2400], [150, 'accessorial', 'Demand', 45], [1, 'freight', 'Ground', 1200],
+  ].flatMap(([share, ...line]) => Array(share).fill(line));
+  for (let n = 1; n <= parcels; n++) {
+    const [tracking, slot] = [`770000${700000 + n}`, n % 1000];
+    lines.push(['freight', tracking, 'Ground', { 998: 900, 999: 3100 }[slot] ?? 1200]);
+    const [kind, text, cents] = differences[slot] ?? [];
+    if (kind) lines.push([kind, tracking, text, cents]);
+    if (slot < 30) lines.push(['freight', `880000${700000 + n}`, 'Ground', 1350]);
+  }
+  return lines;
+}
+
 // Returns the balance of each of FedEx's ledger accounts in a journal, in cents.
 function fedexBalances(journal) {
   const balances = {};
@@ -528,7 +565,7 @@ describe('console', () => {
 
   test('dispute a finding, export it and acknowledge the rest', async () => {
     await open('findings');
-    await page.locator('tbody a').first().click();
+    await page.locator('form tbody a').first().click();
     await see(MARKUP);
     await field('Decision').selectOption('dispute');
     await page.getByRole('textbox', { name: 'Note' }).fill('Claim 4711');
@@ -540,6 +577,7 @@ describe('console', () => {
     await link('Dispute file').click();
     await inspect('disputes');
     await button('Create dispute file').click();
+    await see('Created the dispute file');
     assert.match(await download(link('Download')), /SIM404/);
     await open('findings');
     await field('Select all').check();
@@ -574,6 +612,7 @@ describe('console', () => {
     await inspect('invoice');
     assert.match(await download(link('Export lines')), /Weekly pickup,15.00,USD/);
 
+    await decideGroup('Prices above the quote', 'dispute', '1 finding');
     await page.getByRole('row', { name: 'Weekly pickup' }).getByRole('link', { name: 'Dispute' }).click();
     await field('Amount before tax').fill('5.00');
     await field('Reason').fill('The driver missed a pickup');
@@ -581,9 +620,6 @@ describe('console', () => {
     await button('Dispute charge').click();
     await see('The charge is disputed, and 5.00 USD is withheld.');
     await open('disputes?carrier=fedex');
-    await inspect('disputes-new');
-    await button('Create dispute file').click();
-    await see('Created the dispute file');
     await inspect('disputes-created');
     assert.match(await download(link('Download')), /^.*\n.*,FX-1,.*,12.00,USD,.*,disputed,.*\n.*,FX-1,.*,5.00,USD,.*,disputed,.*\n$/);
     await link('Overview').click();
@@ -749,5 +785,35 @@ describe('console', () => {
     await inspect('full-audit');
     await button('Sign out').click();
     await see('Continue with single sign-on');
+  });
+
+  // This comes last, because its decisions fill the first pages of the audit log.
+  test('clear an invoice of 5,000 parcels in five decisions', async () => {
+    await signIn(app);
+    await importInvoice('FX-WEEK', app.sql("SELECT (now() AT TIME ZONE 'UTC')::date"), shipWeek(5000));
+    await link('FX-WEEK').click();
+    assert.equal(await textOf(page.locator('#totals')), 'Quoted 60,000.00 USD Billed 66,302.40 USD Difference 6,302.40 USD');
+    assert.match(await textOf(page.locator('#causes tbody')), /^ ?Residential address 615 615 for 2,250.90 USD .* weight or size 155 100 for 240.00 USD 1,054.00 USD/);
+    await inspect('invoice-causes');
+    const invoice = page.url();
+    await link('Questioned together').click();
+    await inspect('finding-parcels');
+    await open('findings?invoice=FX-WEEK');
+    await button('Decide all').click();
+    assert.match(await textOf(page.getByRole('dialog')), /236 findings, 3,811.50 USD .* Billing errors, fedex: 5 findings, 60.00 USD/);
+    await inspect('findings-groups');
+
+    await page.goto(invoice);
+    await decideGroup('Billed without a matching label', 'ack', '150 findings');
+    await decideGroup("Carrier's corrections", 'ack', '75 findings');
+    await decideGroup('Small differences on many parcels', 'dispute', '1 finding');
+    await decideGroup('Prices above the quote', 'dispute', '5 findings');
+    await decideGroup('Billing errors', 'dispute', '5 findings');
+    await see('Nothing on this invoice needs review');
+    assert.match(await textOf(page.locator('#balance')), / 492.50 USD Approved 65,809.90 USD/);
+    await open('disputes?carrier=fedex');
+    await inspect('disputes-parcels');
+    assert.equal((await download(link('Download'))).match(/,FX-WEEK,2/g).length, 11);
+    assert.equal((await download(link('Parcels of invoice FX-WEEK'))).match(/,Surcharge: Demand,12.00,0.45,/g).length, 750);
   });
 });

@@ -123,7 +123,7 @@ func (c *Console) routes() []route {
 		{get, "/findings", viewer, c.listFindings, false},
 		{get, "/findings/{id}", viewer, c.showFinding, false},
 		{post, "/findings", finance, c.once(c.decideFindings), false},
-		{post, "/findings/groups", finance, c.once(c.decideGroups), false},
+		{post, "/findings/groups", finance, c.once(c.decideGroups), true},
 		{get, "/findings/{id}/parcels.csv", finance, c.exportParcels, true},
 		{get, "/files", viewer, c.listFiles, false},
 		{get, "/files/{id}", viewer, c.showFile, false},

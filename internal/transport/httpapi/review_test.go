@@ -34,7 +34,8 @@ func TestFindingGroups(t *testing.T) {
 	b.get(t, "/v1/finding-groups"+filter).requireJSON(t, http.StatusOK, `{"findings": 0, "cents": {}, "groups": []}`)
 	b.get(t, "/v1/finding-groups?state=x").requireProblem(t, problem.InvalidRequest)
 	b.get(t, findingsPath).requireJSON(t, http.StatusOK, `{"findings": [{"tracking_no": "C", "cause": "billed_no_label"}]}`)
-	b.get(t, b.invoicePath(t, "007")).requireJSON(t, http.StatusOK, `{"invoice": {"to_pay_cents": 400}}`)
+	b.get(t, b.invoicePath(t, "007")).requireJSON(t, http.StatusOK, `{"invoice": {"to_pay_cents": 400},
+		"quoted_cents": 0, "causes": [{"cause": "billed_no_label", "count": 2, "cents": 400, "routine_cents": 0}]}`)
 
 	id := b.financeList(t, as(b.key), findingsPath+"?state=waiting", "finding_id")[0]
 	require.Equal(t, "finding_id,invoice_no,tracking_no,cause,quoted,difference,credited,currency\n", b.get(t, fmt.Sprint(findingsPath, "/", id, "/parcels.csv")).body)
