@@ -47,6 +47,7 @@ var groupAdvice = map[reconcile.ReviewGroup]string{
 	reconcile.HigherPrices:  "Compare these prices with your contract, and dispute those that you did not agree to.",
 	"credit":                "Allocate each credit to the findings that it refunds, or keep it as a rebate.",
 	"billed_no_label":       "Acknowledge these parcels if they were shipped outside Waybill, and dispute any that are not yours.",
+	"small_differences":     "Check your contract for a new rate or surcharge, and dispute it if you did not agree to it.",
 	"never_billed":          "Check for a missing invoice, void the labels that were not used, and write off the rest.",
 	"invoice_level_charge":  "These fees are above their limit, so check them against your contract.",
 	"tax_or_duty":           "These amounts are above their limit, so check them against the shipments' documents.",

@@ -51,6 +51,8 @@ type Tally struct {
 	WholeInvoices int64 `json:"whole_invoices"`
 	// Digest identifies the findings and their amounts, for [Store.DecideAll].
 	Digest string `json:"digest"`
+	// Deadline is the earliest dispute deadline, or is empty.
+	Deadline string `json:"earliest_deadline,omitzero"`
 	// WriteOffs counts the findings that can be written off.
 	WriteOffs int64 `json:"-"`
 
@@ -64,6 +66,7 @@ func (t *Tally) add(part Tally, cents int64, currency string) {
 	t.Findings += part.Findings
 	t.WholeInvoices += part.WholeInvoices
 	t.WriteOffs += part.WriteOffs
+	t.Deadline = cmp.Or(min(t.Deadline, part.Deadline), t.Deadline, part.Deadline)
 	t.hash ^= part.hash
 	t.Digest = fmt.Sprintf("%x", uint64(t.hash)) //nolint:gosec // G115: like to_hex, this prints the bits.
 	if t.Cents == nil {
@@ -98,7 +101,8 @@ func (s *Store) Review(ctx context.Context, f FindingFilter) (r Review, err erro
 			SELECT carrier, `+findingGroup+` AS name, `+findingCause+` AS cause, currency, count(*),
 				sum(CASE hold_cents WHEN @hold_all THEN 0 WHEN 0 THEN abs(difference_cents + tax_cents) ELSE hold_cents END)::bigint AS cents,
 				count(*) FILTER (WHERE hold_cents = @hold_all) AS whole,
-				count(*) FILTER (WHERE kind = 'never_billed' OR hold_cents NOT IN (0, @hold_all)), `+findingsHash+`
+				count(*) FILTER (WHERE kind = 'never_billed' OR hold_cents NOT IN (0, @hold_all)),
+				coalesce(to_char(min(dispute_by), 'YYYY-MM-DD'), ''), `+findingsHash+`
 			FROM findings WHERE severity <> 'info' AND `+findingMatches+`
 			GROUP BY 1, 2, 3, 4
 		) AS causes
@@ -109,7 +113,7 @@ func (s *Store) Review(ctx context.Context, f FindingFilter) (r Review, err erro
 	var cause reconcile.Cause
 	var currency string
 	var cents int64
-	columns := []any{&row.Carrier, &row.Group, &cause, &currency, &row.Findings, &cents, &row.WholeInvoices, &row.WriteOffs, &row.hash}
+	columns := []any{&row.Carrier, &row.Group, &cause, &currency, &row.Findings, &cents, &row.WholeInvoices, &row.WriteOffs, &row.Deadline, &row.hash}
 	_, err = pgx.ForEachRow(rows, columns, func() error {
 		if n := len(r.Groups); n == 0 || r.Groups[n-1].Carrier != row.Carrier || r.Groups[n-1].Group != row.Group {
 			r.Groups = append(r.Groups, GroupTally{

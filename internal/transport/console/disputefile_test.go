@@ -26,12 +26,13 @@ func TestCreateDisputeFile(t *testing.T) {
 	create := func(page response) response {
 		return v.post("/disputes", "carrier", page.input(t, "carrier"), "account", page.input(t, "account"), "seen", page.input(t, "seen"))
 	}
-	v.bill("A1", today()-2, "USD", line{"freight", "TRACK1", 1645}, line{"freight", "STRAY", 900})
+	v.bill("A0", today()-3, "USD", line{"freight", "TRACK1", 645})
+	v.bill("A1", today()-2, "USD", line{"freight", "TRACK1", 1000}, line{"freight", "STRAY", 900})
 	stale := v.sees("/disputes", "1 new, to be marked as disputed 10.00 USD")
 	v.bill("A2", today()-1, "USD", line{"freight", "TRACK1", 1645})
 	create(stale).requireStatus(t, http.StatusConflict)
 	v.post("/disputes", "carrier", "sim", "account", "SIM-1").requireStatus(t, http.StatusBadRequest)
-	v.decide(reconcile.BilledTwice, store.Dispute)
+	v.does("/findings", "item", v.value(`SELECT finding_id || ':new' FROM findings WHERE invoice_no = 'A2'`), "action", "dispute", "why", "Checked")
 	v.exec(`UPDATE findings SET disputed_on = disputed_on - 45`)
 
 	page := v.sees("/disputes", "2 1 new, to be marked as disputed 26.45 USD", "A1 Account SIM-1 New claim 10.00 USD", "1 finding: may be a valid charge")

@@ -278,7 +278,7 @@ func TestDisputes(t *testing.T) {
 	v.sees("/disputes", "No disputes yet")
 	path := v.bill("A1", today()-1, "USD", line{"freight", "TRACK1", 1645}, line{"tax", "TRACK1", 329})
 	v.bill("A2", today(), "EUR", line{"freight", "STRAY", 900})
-	v.sees("/disputes", "1 new, to be marked as disputed", "12.00 USD", "1 finding: may be a valid charge", "STRAY")
+	v.sees("/disputes", "Nothing to claim from sim", "12.00 USD", "2 findings: may be a valid charge", "STRAY")
 	v.sees("/disputes?state=disputed", "Nothing to claim from sim")
 
 	finding := v.decide(reconcile.OverBilled, store.Dispute)

@@ -32,7 +32,8 @@ func TestDecideAcrossInvoices(t *testing.T) {
 		v.does("/findings/groups", append(form, seen)...)
 		v.sees(first, notice, "Nothing on this invoice needs review", "Quoted 6.45 USD Billed 15.45 USD Difference 9.00 USD")
 	}
-	v.sees("/findings", "All groups: 2 findings")
+	v.exec(`UPDATE findings SET dispute_by = '2030-01-02'`)
+	v.sees("/findings", "All groups: 2 findings", "First due 2030-01-02")
 
 	v.exec(`UPDATE invoice_totals SET detail = detail - 'causes'`)
 	require.NotContains(t, v.sees(first).text(), "Quoted", "an earlier release stored no causes")

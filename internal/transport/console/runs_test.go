@@ -53,6 +53,7 @@ func TestEveryLinkOfAReportWorks(t *testing.T) {
 		lines = append(lines, line{"freight", fmt.Sprint("STRAY", n), 900})
 	}
 	v.bill("A1", today(), "USD", lines...)
+	v.decide(reconcile.OverBilled, store.Dispute)
 	session, err := evaluate.Open(t.Context(), v.Books.Evaluator.Config, evaluate.Keep)
 	require.NoError(t, err)
 	defer session.Close(t.Context())
