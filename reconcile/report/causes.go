@@ -41,7 +41,7 @@ func GroupTitle(g reconcile.ReviewGroup) string {
 }
 
 // groupAdvice covers the groups that are no kind, and the kinds whose own advice does not suit a review.
-var groupAdvice = map[reconcile.ReviewGroup]string{
+var groupAdvice = map[reconcile.ReviewGroup]string{ //nolint:gosec // G101: a credit is not a credential.
 	reconcile.BillingErrors: "Dispute these charges, because they repeat another charge or are for labels that you did not use.",
 	reconcile.Corrections:   "Check the largest against your own weights and addresses, dispute any that are wrong, and acknowledge the rest.",
 	reconcile.HigherPrices:  "Compare these prices with your contract, and dispute those that you did not agree to.",

@@ -21,6 +21,10 @@ I1,A-1,ground,2026-03-09,USD,3,address_correction,T2,1.00,23.00
 C1,A-1,ground,2026-03-16,USD,1,adjustment,,-10.00,-10.00
 `
 
+const doubleCharge = `invoice_no,account,carrier,invoice_date,currency,line_no,kind,tracking_no,amount,invoice_total
+I2,A-1,ground,2026-03-23,USD,1,freight,T2,6.00,6.00
+`
+
 var financeOperations = []operation{
 	{
 		name: "import invoices", stores: "file march.csv",
@@ -91,9 +95,10 @@ var financeOperations = []operation{
 		console: `POST /credits/<credit>/undo why=w`,
 	},
 	{
-		name: "create a dispute file", stores: "disputed holds 1000",
-		command: `reconcile disputes file --carrier ground`,
-		console: `POST /disputes carrier=sim&account=A-1&seen=<claims>`,
+		name: "dispute a group", stores: "disputed holds 1000",
+		command: `reconcile findings decide dispute --carrier ground --group higher_prices --digest <group> --why w`,
+		api:     `PUT /finding-groups/decision?carrier=ground&group=higher_prices {"action": "dispute", "digest": "<group>", "actor": "ann", "why": "w"}`,
+		console: `POST /findings/groups carrier=ground&group=higher_prices&action=dispute&seen=<group>&why=w`,
 	},
 	{
 		name: "decide from an old state", refused: true, says: `is now disputed`,
@@ -150,9 +155,9 @@ var financeOperations = []operation{
 	},
 	{
 		name: "pay too much", refused: true, says: `6.00 USD`,
-		command: `reconcile payments record I1 --carrier ground --amount 7 --reference T1 --date 2026-03-20 --why w`,
-		api:     `PUT /invoices/<invoice>/payments {"amount_cents": 700, "reference": "T1", "paid_on": "2026-03-20", "actor": "ann", "why": "w"}`,
-		console: `POST /invoices/<invoice> amount=7&reference=T1&date=2026-03-20&why=w`,
+		command: `reconcile payments record I1 --carrier ground --amount 70 --reference T1 --date 2026-03-20 --why w`,
+		api:     `PUT /invoices/<invoice>/payments {"amount_cents": 7000, "reference": "T1", "paid_on": "2026-03-20", "actor": "ann", "why": "w"}`,
+		console: `POST /invoices/<invoice> amount=70&reference=T1&date=2026-03-20&why=w`,
 	},
 	{
 		name: "pay", stores: "payment 600 T1",
@@ -187,6 +192,15 @@ var financeOperations = []operation{
 		command: `reconcile months reopen 2026-03 --why w`,
 		api:     `PUT /months/2026-03/reopening {"revision": 1, "actor": "ann", "why": "w"}`,
 		console: `POST /months/2026-03/reopen revision=1&why=w`,
+	},
+	{
+		name: "import a double charge", stores: "billed_twice",
+		command: `reconcile run --carrier ground --as-of <today> --out <dir>/report <dir>/twice.csv`,
+	},
+	{
+		name: "create a dispute file", stores: "billed_twice T2 disputed",
+		command: `reconcile disputes file --carrier ground`,
+		console: `POST /disputes carrier=sim&account=A-1&seen=<claims>`,
 	},
 	{
 		name: "withdraw a file", stores: "invoice.withdraw",

@@ -98,6 +98,7 @@ func (s *site) withOrders(boughtAt string) *site {
 		INSERT INTO carrier_accounts (carrier) VALUES ('sim') ON CONFLICT DO NOTHING`)
 	require.NoError(s.t, err)
 	s.write("march.csv", marchInvoices)
+	s.write("twice.csv", doubleCharge)
 	s.write("payments.csv", "invoice_no,amount,date,reference\nI1,5.00,2026-03-21,T2\n")
 	return s
 }
@@ -141,6 +142,8 @@ func (s *site) expand(text string) string {
 			return read(s.api, "GET /months/2026-03?preview=true", `"digest":"(.+?)"`)
 		case "shipped":
 			return read(s.api, "GET /manifest-groups", `"ship_date":"(.+?)"`)
+		case "group":
+			return read(s.api, "GET /finding-groups?group=higher_prices", `"digest":"(.+?)"`)
 		case "claims":
 			return read(s.console, "GET /disputes", `name="seen" value="(.+?)"`)
 		case "correction": // Only a report gives it an id.
