@@ -11,6 +11,7 @@
 #   - name: easypost
 #     kind: easypost
 #     sandbox: true
+#     # account: A1B2C3 # your number at a carrier that bills you directly, such as UPS or FedEx
 #     secret_env: EASYPOST_API_KEY
 #     # requests_per_minute: 300 # the limit for lists; none is published for purchases
 #     options:
@@ -20,7 +21,7 @@
 #   - name: shipengine
 #     kind: shipengine
 #     sandbox: true
-#     account: "your account" # as on ShipEngine's invoices
+#     account: "your account" # as on ShipEngine's invoices, or on the carrier's if it bills you directly
 #     secret_env: SHIPENGINE_API_KEY
 #     # requests_per_minute: 200 # the sandbox allows 20; a label takes three, or four with a quote
 #     options:

@@ -7,7 +7,7 @@ timezone: UTC
 # Assigns files to carrier entries by kind and account number. No credentials are read.
 carriers: carriers.yaml
 # rules: rules.yaml    # tolerances, limits, deadlines, charge kinds and ledger codes
-# since: 2026-01-01    # labels bought earlier need not be billed
+# since: 2026-01-01    # earlier labels need not be billed, and earlier charges need no label
 # skip: [sim]          # carriers that are left out of reconciliation and journals
 # settle: true         # settle in-doubt intents that an invoice proves were bought
 
@@ -23,13 +23,15 @@ sources:
     # date_order: day-first
     # decimal_mark: comma
 
+  # Confirm the server's fingerprint with the carrier, because an impostor would get the password and could supply invoices.
+  # A password also answers keyboard-interactive prompts. One-time codes are not supported.
   # - sftp:
   #     host: sftp.example.com
   #     port: 22
   #     user: waybill
   #     path: outgoing
   #     key_file: sftp_key          # or password_env: SFTP_PASSWORD
-  #     known_hosts: known_hosts    # required; confirm the fingerprint with the carrier
+  #     known_hosts: known_hosts    # required
 
   # - s3:
   #     endpoint: https://s3.eu-west-1.amazonaws.com
@@ -40,7 +42,9 @@ sources:
   #     access_key_env: INVOICES_ACCESS_KEY
   #     secret_key_env: INVOICES_SECRET_KEY
   #     # To use the IAM role of the pod, task or instance, replace those two with "auth: iam".
+  #     # The role or key needs s3:ListBucket and s3:GetObject.
 
+  # ShipEngine's reports have only adjustments. Its postage needs another source.
   # - shipengine: {base_url: "https://api.shipengine.com", api_key_env: SHIPENGINE_API_KEY}
 
 # notify:

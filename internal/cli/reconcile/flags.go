@@ -22,10 +22,10 @@ type runCommand struct {
 	Carrier  string        `required:"" placeholder:"NAME" help:"The carrier entry, as named on labels."`
 	AsOf     string        `required:"" placeholder:"YYYY-MM-DD" help:"The last day whose labels and invoices count. A future day stores nothing."`
 	Out      string        `required:"" placeholder:"DIR" help:"The folder for the report. It is created if missing."`
-	Since    string        `placeholder:"YYYY-MM-DD" help:"The first day whose labels must be billed, or all. Default: the saved setting, or all."`
-	Rules    string        `placeholder:"FILE" help:"A YAML file with tolerances, deadlines and charge kinds. Default: the saved rules. See docs/finance/reconcile-reference.md."`
+	Since    string        `placeholder:"YYYY-MM-DD" help:"The first day whose labels must be billed, or all. Earlier charges need no label. Default: the saved setting, or all."`
+	Rules    string        `placeholder:"FILE" help:"A YAML file with tolerances, deadlines and charge kinds. Default: the saved rules. See docs/finance/reconcile.md#rules."`
 	Carriers string        `placeholder:"FILE" help:"The carriers file, to assign invoices to entries by kind and account."`
-	Grace    int           `default:"-1" help:"Days the carrier may take to bill a label or credit a void. Default: the rules, or 14."`
+	Grace    int           `default:"-1" help:"Days the carrier may take to bill a label or credit a void. Default: the rules, or 14 to bill and 35 to credit."`
 	KeyTTL   time.Duration `name:"key-ttl" env:"WAYBILL_KEY_TTL" default:"24h" help:"How long the service keeps completed idempotency keys."`
 	Timezone string        `default:"UTC" placeholder:"ZONE" help:"The time zone of purchase dates, such as America/Chicago. A saved zone replaces the default."`
 

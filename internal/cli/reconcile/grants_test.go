@@ -17,10 +17,9 @@ import (
 // manualGrants are the statements of the manual.
 func manualGrants(t *testing.T) []string {
 	t.Helper()
-	manual := testfile.Read(t, "../../../docs/finance/reconcile-reference.md")
-	_, block, found := strings.Cut(manual, "```sql\n")
+	manual := testfile.Read(t, "../../../deploy/reconcile-grants.sql")
+	_, block, found := strings.Cut(manual, "\n\n")
 	require.True(t, found)
-	block, _, _ = strings.Cut(block, "```")
 	return strings.Split(strings.TrimSpace(block), "\n")
 }
 
