@@ -7,7 +7,11 @@ import (
 )
 
 // Account identifies a carrier entry for reconciliation.
-type Account struct{ Name, Kind, Number string }
+type Account struct {
+	Name, Kind, Number string
+	// Resold is the carrier that an EasyPost entry buys from.
+	Resold string
+}
 
 // Accounts lists the entries of a carriers file without reading their credentials.
 func Accounts(path string) ([]Account, error) {
@@ -22,6 +26,7 @@ func Accounts(path string) ([]Account, error) {
 	accounts := make([]Account, len(f.Carriers))
 	for i, e := range f.Carriers {
 		accounts[i] = Account{Name: e.Name, Kind: e.Kind, Number: e.Account}
+		accounts[i].Resold, _ = e.Options["carrier"].(string)
 	}
 	return accounts, nil
 }

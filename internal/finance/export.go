@@ -9,6 +9,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/platform/spreadsheet"
+	"waybill/reconcile"
 	"waybill/reconcile/store"
 )
 
@@ -51,14 +52,16 @@ func InvoiceStatus(i store.Invoice) string {
 	return "settled"
 }
 
-// WriteLines writes all lines of an invoice as CSV.
+// WriteLines writes all lines of an invoice as CSV, each with the label that it matches.
 func (b Books) WriteLines(ctx context.Context, w io.Writer, i store.Invoice) error {
 	text, out := spreadsheet.Text, csv.NewWriter(w)
-	err := out.Write([]string{"invoice_no", "file", "row", "line_no", "kind", "tracking_no", "ship_date", "description", "amount", "currency"})
-	err = errors.Join(err, store.New(b.DB).EachInvoiceLine(ctx, i, func(l store.Line) error {
+	err := out.Write([]string{
+		"invoice_no", "file", "row", "line_no", "kind", "tracking_no", "ship_date", "description", "amount", "currency", "shop", "caller_id", "order_id", "label_id",
+	})
+	err = errors.Join(err, store.New(b.DB).EachMatchedLine(ctx, i, func(l store.Line, label reconcile.Label) error {
 		return out.Write([]string{
 			text(i.InvoiceNo), text(l.File), strconv.Itoa(l.Row), text(l.LineNo), string(l.Kind), text(l.TrackingNo), l.ShipDate.String(),
-			text(l.Text), decimal(l.Cents, i.Currency), i.Currency,
+			text(l.Text), decimal(l.Cents, i.Currency), i.Currency, text(label.Shop), text(label.CallerID), text(label.OrderText), label.LabelID,
 		})
 	}))
 	out.Flush()

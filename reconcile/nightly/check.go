@@ -8,11 +8,15 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"golang.org/x/sys/unix"
 
 	"waybill/internal/platform/settingsfile"
 	"waybill/internal/platform/suggest"
+	"waybill/reconcile"
+	"waybill/reconcile/ingest"
+	"waybill/reconcile/neutral"
 )
 
 // Check reports the missing folders, files and secrets that would make a run fail. It opens no connection and
@@ -73,6 +77,30 @@ func (c *Config) Warnings() (warnings []string) {
 		check(fmt.Sprintf("sources[%d].carrier", i), s.Carrier)
 	}
 	return warnings
+}
+
+// WithoutSource lists the accounts of the carriers file that are reconciled, but whose invoices no source can supply.
+func (c *Config) WithoutSource() (names []string) {
+	for _, e := range c.entries[:len(c.accounts)] {
+		if !slices.Contains(c.Skip, e.Name) && !slices.ContainsFunc(c.Sources, func(s sourceConfig) bool { return c.supplies(s, e) }) {
+			names = append(names, e.Name)
+		}
+	}
+	return names
+}
+
+// supplies reports whether a source's files can bill an account's freight. ShipEngine's reports have only adjustments.
+func (c *Config) supplies(s sourceConfig, e ingest.Entry) bool {
+	if at := slices.Index(c.accounts, s.Carrier); at >= 0 && s.Carrier != e.Name {
+		other := c.entries[at]
+		sameNumber := e.Accounts[0] != "" && reconcile.SameAccount(e.Accounts[0], other.Accounts[0])
+		if sameWallet := e.Resells() && e.Kind == other.Kind; !sameNumber && !sameWallet {
+			return false
+		}
+	}
+	company, _, _ := strings.Cut(s.Format, "-")
+	anyCompany := e.Kind == "http" || e.Resells() && e.Accounts[0] != e.Kind // The default number stands for the wallet.
+	return s.ShipEngine == nil && company != "shipengine" && (anyCompany || slices.Contains([]string{"", "auto", neutral.Name, e.Kind}, company))
 }
 
 // checkWritable checks the folder, or its nearest parent that exists, because a run creates the rest.

@@ -25,7 +25,7 @@ type Config struct {
 	rules   map[string]evaluate.Rules
 	entries []ingest.Entry
 
-	// accounts are the names in the carriers file.
+	// accounts are the names in the carriers file. Their entries come first, in the same order.
 	accounts []string
 }
 

@@ -1,6 +1,7 @@
 package store
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"strconv"
@@ -76,7 +77,7 @@ func (s *Store) InvoiceLines(ctx context.Context, i Invoice, p Paging) (Page[Lin
 		return Page[Line]{}, err
 	}
 	var items []Line
-	err = s.eachLine(ctx, i, max(after.key, 0), new(p.limit()+1), func(l Line) error {
+	err = s.eachLine(ctx, i, lineQuery{offset: max(after.key, 0), limit: new(p.limit() + 1)}, func(l Line) error {
 		items = append(items, l)
 		return nil
 	})
@@ -85,23 +86,36 @@ func (s *Store) InvoiceLines(ctx context.Context, i Invoice, p Paging) (Page[Lin
 
 // EachInvoiceLine streams all lines of an invoice.
 func (s *Store) EachInvoiceLine(ctx context.Context, i Invoice, each func(Line) error) error {
-	return s.eachLine(ctx, i, 0, nil, each)
+	return s.eachLine(ctx, i, lineQuery{}, each)
 }
 
-func (s *Store) eachLine(ctx context.Context, i Invoice, offset int64, limit *int, each func(Line) error) error {
+// lineQuery selects a range of an invoice's lines.
+type lineQuery struct {
+	offset int64
+	limit  *int
+	// column is an optional expression about each line s, which is scanned into target. Its args begin at $6.
+	column string
+	target any
+	args   []any
+}
+
+func (s *Store) eachLine(ctx context.Context, i Invoice, q lineQuery, each func(Line) error) error {
 	d, err := s.detail(ctx, i)
 	if err != nil {
 		return err
 	}
 	return archive.WithLines(ctx, s.db, func(tx pgx.Tx, lines string) error {
-		return readLines(ctx, tx, lines, d, offset, limit, each)
+		if _, err := tx.Exec(ctx, `SET LOCAL jit = off`); err != nil { // Compiling costs more than the index lookups.
+			return err
+		}
+		return readLines(ctx, tx, lines, d, q, each)
 	}, `f.invoice_ids && $1::bigint[]`, d.Copies)
 }
 
-func readLines(ctx context.Context, tx pgx.Tx, lines string, d record.InvoiceDetail, offset int64, limit *int, each func(Line) error) error {
+func readLines(ctx context.Context, tx pgx.Tx, lines string, d record.InvoiceDetail, q lineQuery, each func(Line) error) error {
 	rows, _ := tx.Query(ctx, `
 		SELECT (SELECT name FROM invoice_files f WHERE f.file_id = s.file_id), row_no, line_no, kind,
-			coalesce(nullif(tracking_no, ''), nullif(master_no, ''), carrier_label_id), charge_text, ship_date, cents
+			coalesce(nullif(tracking_no, ''), nullif(master_no, ''), carrier_label_id), charge_text, ship_date, cents, `+cmp.Or(q.column, "NULL")+`
 		FROM (
 			SELECT * FROM `+lines+` s
 			WHERE invoice_id = ANY ($1) AND ($2 OR NOT informative)
@@ -109,9 +123,9 @@ func readLines(ctx context.Context, tx pgx.Tx, lines string, d record.InvoiceDet
 			ORDER BY file_id, row_no, line_no, cents
 			OFFSET $4 LIMIT $5
 		) AS s
-		ORDER BY file_id, row_no, line_no, cents`, d.Copies, d.Informative, d.MergeKey, offset, limit)
+		ORDER BY file_id, row_no, line_no, cents`, append([]any{d.Copies, d.Informative, d.MergeKey, q.offset, q.limit}, q.args...)...)
 	var l Line
-	_, err := pgx.ForEachRow(rows, []any{&l.File, &l.Row, &l.LineNo, &l.Kind, &l.TrackingNo, &l.Text, record.Date(&l.ShipDate), &l.Cents},
+	_, err := pgx.ForEachRow(rows, []any{&l.File, &l.Row, &l.LineNo, &l.Kind, &l.TrackingNo, &l.Text, record.Date(&l.ShipDate), &l.Cents, q.target},
 		func() error { return each(l) })
 	return err
 }

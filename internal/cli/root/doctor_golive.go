@@ -35,6 +35,8 @@ func (c doctorCommand) checkGoLive(p *command.Process, r *report, carriers *cata
 	r.advise("TLS", p.Getenv("WAYBILL_TLS_CERT_FILE") != "" || isLoopback(p.Getenv("WAYBILL_API_ADDR")),
 		"the API accepts plain HTTP from other hosts, so API keys can be read on the network",
 		"Set WAYBILL_TLS_CERT_FILE and WAYBILL_TLS_KEY_FILE, unless a proxy in front of the API provides TLS.")
+	c.checkBillingNumbers(r)
+	c.withDatabase(p, r, checkMisfiledCharges)
 	c.checkNightly(p, r)
 }
 
@@ -80,6 +82,10 @@ func (c doctorCommand) checkNightly(p *command.Process, r *report) {
 	}
 	config, err := nightly.Load(path)
 	if err == nil {
+		for _, account := range config.WithoutSource() {
+			r.warn("invoices of "+account, "no source can supply them, so its labels stay unbilled unless you upload the invoices",
+				"Add a folder, SFTP or S3 source to "+path+" that is not limited to another carrier or format, or list the account under skip.")
+		}
 		err = config.Check(p.Getenv)
 	}
 	if err == nil && len(config.Warnings()) > 0 {

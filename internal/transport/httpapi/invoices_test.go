@@ -59,7 +59,7 @@ func TestInvoiceDetail(t *testing.T) {
 	b.get(t, path+"/lines?limit=1").requireJSON(t, http.StatusOK,
 		`{"lines": [{"file": "a.csv", "row": 2, "line_no": "1", "kind": "freight", "amount": {"cents": 100, "currency": "USD"}}]}`)
 	b.get(t, path+"/lines?cursor=x").requireProblem(t, problem.InvalidRequest)
-	require.Contains(t, b.get(t, path+"/lines.csv").body, "a.csv,3,2,freight,B,,,3.00,USD\n")
+	require.Contains(t, b.get(t, path+"/lines.csv").body, "a.csv,3,2,freight,B,,,3.00,USD,,,,\n")
 }
 
 func TestInvoiceWithManyHolds(t *testing.T) {
