@@ -21,6 +21,7 @@ var billingErrors = map[string]string{postal: "double,wrong_amount", budget: "or
 
 const reconcileConfig = `out: reports
 carriers: carriers.yaml
+rules: rules.yaml
 settle: true
 sources:
   - folder: invoices
@@ -45,6 +46,14 @@ func (w *warehouse) reconcileInvoices(ctx context.Context) error {
 		if err := os.WriteFile(filepath.Join(w.dir, "invoices", name+".csv"), r.body, 0o600); err != nil {
 			return err
 		}
+	}
+	// The default allowance would approve the planted overcharge, and the books must equal the ledgers to the cent.
+	rules := "carriers:\n"
+	for name := range w.carriers {
+		rules += "  " + name + ": {tolerances: {total: {}, price: {}}}\n"
+	}
+	if err := os.WriteFile(filepath.Join(w.dir, "rules.yaml"), []byte(rules), 0o600); err != nil {
+		return err
 	}
 	config := filepath.Join(w.dir, "reconcile.yaml")
 	if err := os.WriteFile(config, []byte(settings), 0o600); err != nil {

@@ -102,6 +102,9 @@ func (e *examples) reviewInvoices() {
 	e.use("FinanceCreditId", e.send("listCredits").Get("credits.0.credit_id"))
 	e.actual[gjson.Get(e.requests["recordCredit"].body, "credited_on").String()] = today
 	e.sendAll("getCredit", "allocateCredit", "undoCredit", "recordCredit", "disputeCharge")
+
+	e.actual[gjson.Get(e.requests["decideFindingGroups"].body, "digest").String()] = e.send("listFindingGroups").Get("digest").String()
+	e.sendAll("decideFindingGroups", "exportFindingParcels")
 }
 
 func (e *examples) void() {
