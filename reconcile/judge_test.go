@@ -14,12 +14,15 @@ import (
 	"waybill/reconcile/invoice"
 )
 
-// rules judge as of 2026-03-31 with 14 days of grace; bought is a month before.
+// rules judge as of 2026-03-31 with 14 days of grace; bought is a month before. They allow no difference, so that
+// every cent shows. excess_test.go covers the default allowance.
 var (
 	rules = reconcile.Rules{
 		AsOf:      day("2026-03-31"),
 		GraceDays: 14,
 		Zone:      time.UTC,
+
+		Tolerances: map[invoice.Kind]reconcile.Tolerance{reconcile.Total: {}, reconcile.Price: {}},
 		KeysSince: time.Date(2026, 3, 30, 12, 0, 0, 0, time.UTC),
 	}
 	bought = time.Date(2026, 3, 1, 10, 0, 0, 0, time.UTC)

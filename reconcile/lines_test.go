@@ -115,7 +115,7 @@ func TestJudgePricesInParts(t *testing.T) {
 			[]reconcile.Charge{charge(), part(invoice.Weight, 210, 2)},
 			told{
 				lines{"matched 8.40", "adjustments 2.10"},
-				lines{"info adjustment carrier_corrected_the_price 2.10"},
+				lines{"warning adjustment carrier_corrected_the_price 2.10"},
 				lines{"billed"},
 			},
 		},
@@ -211,8 +211,8 @@ func TestJudgePricesInParts(t *testing.T) {
 			[]reconcile.Label{label()},
 			[]reconcile.Charge{charge(), part(invoice.Unknown, 55, 2)},
 			told{
-				lines{"unknown 0.55", "matched 8.40"},
-				lines{"warning unknown_charge no_known_charge 0.55"},
+				lines{"amount_differs 8.40", "amount_differs 0.55"},
+				lines{"error over_billed more_than_the_label_cost 0.55"},
 				lines{"billed"},
 			},
 		},

@@ -45,8 +45,8 @@ type Rules struct {
 
 	// Approvals has the amount that a person approved, by finding id.
 	Approvals map[string]Stake
-	// Decided is true for the ids of findings that a person has decided. No allowance or tolerance removes such a finding. It is
-	// false for an id that a [DisputedCharge] has taken over.
+	// Decided has the ids of the findings that a person has decided. If the value is true, the finding stays whatever the allowance,
+	// the tolerances and RefundDays say.
 	Decided map[string]bool
 
 	// Allocations and Disputes are what people have decided about credits and approved charges. Both are optional.

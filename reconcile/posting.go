@@ -83,6 +83,9 @@ func (p *posting) credited() int64 { return p.questioned + p.questionedTax - p.o
 
 // post adds lines to the balance as approved. f is reported as it is, unless it is empty.
 func (a *audit) post(l *Label, lines []*Charge, b Bucket, f Finding) *posting {
+	if len(a.Decided) > 0 && f.ID != "" && len(lines) > 0 {
+		f.ID = a.decidedID(f, *lines[0])
+	}
 	p := &posting{lines: lines, label: l, bucket: b, finding: a.identify(f, l), amount: sum(lines).Cents}
 	if b != Matched {
 		p.excess, p.cause = p.amount, f.CauseOrKind()
@@ -93,6 +96,20 @@ func (a *audit) post(l *Label, lines []*Charge, b Bucket, f Finding) *posting {
 	}
 	a.postings = append(a.postings, p)
 	return p
+}
+
+// decidedID returns the id under which a finding was decided. A wallet's postage and its fee share one line number, and a stored
+// id may count the postage as the second of them.
+func (a *audit) decidedID(f Finding, first Charge) string {
+	if _, decided := a.Decided[f.ID]; decided || first.Origin == "" || first.Copy > 0 || !isFreight(&first) {
+		return f.ID
+	}
+	first.Copy++
+	second := aboutLine(f.Kind, f.Severity, f.Why, first).ID
+	if _, decided := a.Decided[second]; decided {
+		return second
+	}
+	return f.ID
 }
 
 // approve posts lines that need no explanation.

@@ -64,7 +64,7 @@ func (a *audit) questionTogether(v *Version, t RoutineTotal, why Reason, unusual
 		return ""
 	}
 	c := &Charge{Line: invoice.Line{
-		Source: v.source, Carrier: v.Carrier, Account: v.Account, InvoiceNo: v.InvoiceNo, InvoiceDate: v.Date, LineNo: string(t.Cause),
+		Source: v.source, Carrier: v.Carrier, Account: v.Account, InvoiceNo: v.InvoiceNo, InvoiceDate: v.Date,
 		Kind: invoice.Freight, Amount: carrier.Money{Cents: t.Cents, Currency: v.Currency},
 	}}
 	if name, ok := t.Cause.Surcharge(); ok {

@@ -47,7 +47,7 @@ func (a *audit) aboutVoidCharge(l *Label, lines []*Charge) Finding {
 	}
 	f := aboutLines(VoidCreditMissing, Warning, InvoicedBeforeVoid, lines).nothingExpected()
 	days := cmp.Or(a.RefundDays, a.GraceDays)
-	if a.Decided[f.ID] {
+	if a.Decided[a.decidedID(f, *lines[0])] {
 		days = a.GraceDays // A refund that a person has already claimed stays overdue.
 	}
 	if int(a.AsOf-voided) < days {

@@ -35,9 +35,7 @@ func (e *evaluation) loadDecisions(ctx context.Context) error {
 		if s.Decision == reconcile.Acknowledged && s.Hold() > 0 {
 			e.rules.Approvals[s.ID] = s.Covered
 		}
-		if s.Kind != reconcile.VoidCreditMissing || e.claimedEarly(s) {
-			e.rules.Decided[s.ID] = s.Kind != reconcile.DisputedCharge
-		}
+		e.rules.Decided[s.ID] = s.Kind != reconcile.DisputedCharge && (s.Kind != reconcile.VoidCreditMissing || e.claimedEarly(s))
 	}
 	return nil
 }

@@ -70,7 +70,8 @@ func (e *evaluation) charges(ctx context.Context) iter.Seq2[reconcile.Charge, er
 		) AS i ON true
 		WHERE `+e.among(`coalesce(sh.shipment, key)`)+`
 		ORDER BY shipment, CASE key WHEN '' THEN reconcile_key(s.account) END COLLATE "C",
-			s.account COLLATE "C", s.invoice_no COLLATE "C", s.line_no COLLATE "C", s.carrier COLLATE "C", s.part_no, s.row_no`,
+			s.account COLLATE "C", s.invoice_no COLLATE "C", s.line_no COLLATE "C", s.carrier COLLATE "C", s.part_no, s.row_no,
+			s.kind IN ('invoice_level', 'tax'), abs(s.cents) DESC, s.kind, s.charge_text COLLATE "C"`,
 		scanThen(selected, func() reconcile.Charge {
 			c := row
 			if hint.IntentID != "" {

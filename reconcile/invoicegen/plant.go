@@ -59,7 +59,7 @@ const (
 	BoughtTwice Plant = "bought_twice"
 	// DoubtSettled is a purchase in doubt; the invoice bears its reference.
 	DoubtSettled Plant = "doubt_settled"
-	// UnknownCharge is a correctly billed label with an unrecognised charge: unknown_charge.
+	// UnknownCharge is a correctly billed label with an unrecognised charge on top: over_billed.
 	UnknownCharge Plant = "unknown_charge"
 	// OtherCurrency was bought in another currency than it is billed in: currency_mismatch.
 	OtherCurrency Plant = "other_currency"

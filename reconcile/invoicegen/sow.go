@@ -297,7 +297,7 @@ func unknownCharge(b *builder) {
 	l := b.buy(b.account())
 	odd := b.share(l.Cost.Cents)
 	b.bill(l, week(l), append(b.price(l.Cost.Cents), Charge{Unknown, odd})...)
-	b.expect("unknown_charge", l, b.weekly(b.accountOf(l), week(l)), odd)
+	b.expect("over_billed", l, b.weekly(b.accountOf(l), week(l)), odd)
 }
 
 func otherCurrency(b *builder) {

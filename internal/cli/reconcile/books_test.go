@@ -74,7 +74,7 @@ func (b *bundle) findingID(words ...string) (id string) {
 
 func TestDisputesRunToTheirEnd(t *testing.T) {
 	t.Parallel()
-	b := setup(t)
+	b := setup(t).strict()
 	for n := 1; n <= 3; n++ {
 		b.buy(label{n: n, cents: 1000})
 	}
@@ -112,7 +112,7 @@ func TestDisputesRunToTheirEnd(t *testing.T) {
 
 func TestTaxAndFeesOfAWholeInvoice(t *testing.T) {
 	t.Parallel()
-	b := setup(t)
+	b := setup(t).strict()
 	b.buy(label{n: 1, cents: 10_000})
 	b.buy(label{n: 2, cents: 10_000})
 	config := b.nightlyConfig("")

@@ -67,7 +67,7 @@ func TestACreditNoteGivesItsRecordedCreditToo(t *testing.T) {
 
 func TestAFixedCreditStillSettlesTheTax(t *testing.T) {
 	t.Parallel()
-	b := setup(t)
+	b := setup(t).strict()
 	b.buy(label{n: 1, cents: 1000})
 	b.bill("I1", "2026-03-07", "freight 1 15.00", "tax 1 3.00")
 	b.bill("C1", "2026-03-08", "adjustment 1 -5.00")

@@ -9,7 +9,7 @@ import (
 
 func TestDisputeFileMarksExactlyItsClaims(t *testing.T) {
 	t.Parallel()
-	b := setup(t)
+	b := setup(t).strict()
 	for n := 1; n <= 3; n++ {
 		b.buy(label{n: n, cents: 1000})
 	}
@@ -46,7 +46,7 @@ func TestDisputeFileMarksExactlyItsClaims(t *testing.T) {
 
 func TestDisputeFileCoversOneAccount(t *testing.T) {
 	t.Parallel()
-	b := setup(t)
+	b := setup(t).strict()
 	b.buy(label{n: 1, cents: 1000})
 	b.buy(label{n: 2, cents: 1000, account: "SIM-2"})
 	b.bill("I1", "2026-03-09", "freight 1 14.00")

@@ -38,6 +38,15 @@ func setup(t *testing.T) *bundle {
 	return &bundle{t: t, env: map[string]string{}, url: pool.Config().ConnString(), pool: pool, in: t.TempDir(), out: filepath.Join(t.TempDir(), "report")}
 }
 
+// strict saves rules that allow no difference, for tests that follow small amounts through the books. The default account is sim.
+func (b *bundle) strict(accounts ...string) *bundle {
+	b.exec(`
+		INSERT INTO reconcile_checkpoints (carrier, settings, sources, last_copy)
+		SELECT unnest(coalesce($1::text[], '{sim}')), '{"Rules": {"Tolerances": {"total": {}, "price": {}}}, "KeyTTL": 86400000000000}', '{"rules": "flag"}', 0`,
+		accounts)
+	return b
+}
+
 // bought is when labels are bought unless a test says otherwise: a month before the as-of day.
 var bought = time.Date(2026, 3, 1, 10, 0, 0, 0, time.UTC)
 

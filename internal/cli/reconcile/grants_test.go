@@ -66,7 +66,7 @@ func TestTheGrantsOfTheManualAreEnough(t *testing.T) {
 	} {
 		t.Run(tt.name, func(t *testing.T) {
 			t.Parallel()
-			b := setup(t)
+			b := setup(t).strict()
 			b.doubt(1, "SIM-1")
 			b.buy(label{n: 2})
 			// What is settled is a reprint, which replaces the parcel's label.

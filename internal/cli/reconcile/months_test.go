@@ -13,7 +13,7 @@ import (
 
 func TestPayments(t *testing.T) {
 	t.Parallel()
-	b := setup(t)
+	b := setup(t).strict()
 	b.buy(label{n: 1, cents: 1000})
 	b.bill("I1", "2026-03-09", "freight 1 14.00")
 	b.run("--rules=" + b.rulesFile("carriers: {sim: {payment_days: 7}}"))
@@ -57,7 +57,7 @@ func TestPayments(t *testing.T) {
 
 func TestCreditGoesToTheInvoiceThatItCorrects(t *testing.T) {
 	t.Parallel()
-	b := setup(t)
+	b := setup(t).strict()
 	for n := 1; n <= 3; n++ {
 		b.buy(label{n: n, cents: 1000})
 	}
@@ -80,7 +80,7 @@ func TestCreditGoesToTheInvoiceThatItCorrects(t *testing.T) {
 
 func TestClosedMonthNeverChanges(t *testing.T) {
 	t.Parallel()
-	b := setup(t)
+	b := setup(t).strict()
 	b.buy(label{n: 1, cents: 1000, boughtAt: bought.AddDate(0, 0, -3)})
 	b.buy(label{n: 2, cents: 2000, account: "00SIM-1"})
 	b.buy(label{n: 3, cents: 4000})

@@ -126,7 +126,7 @@ func startMail(t *testing.T) (box mailbox, port string) {
 
 func TestNightlySendsItsSummary(t *testing.T) {
 	t.Parallel()
-	b := setup(t)
+	b := setup(t).strict()
 	b.buy(label{n: 1})
 	b.file("a.csv", priced("9.90"))
 	b.env["HOOK_SECRET"] = "whsec_" + base64.StdEncoding.EncodeToString([]byte("a secret for this test"))

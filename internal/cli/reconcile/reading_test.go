@@ -174,7 +174,7 @@ func TestAColumnMapWithAVATColumn(t *testing.T) {
 
 func TestOneSurchargeForAWholeInvoice(t *testing.T) {
 	t.Parallel()
-	b := setup(t)
+	b := setup(t).strict()
 	b.buy(label{n: 1, cents: 4400, tracking: "T1"})
 	config := b.nightlyConfig("")
 	night := func(day int, sums string, findings ...string) {

@@ -56,7 +56,7 @@ func plantEverything(b *bundle) {
 
 func TestRunFindsWhatWasPlanted(t *testing.T) {
 	t.Parallel()
-	b := setup(t)
+	b := setup(t).strict()
 	plantEverything(b)
 	got := b.run()
 	require.Empty(t, got.stderr)

@@ -48,7 +48,7 @@ func TestImportsAreAudited(t *testing.T) {
 
 func TestNightlyOnACopyChangesNothingOutside(t *testing.T) {
 	t.Parallel()
-	b := setup(t)
+	b := setup(t).strict()
 	b.buy(label{n: 1})
 	b.file("a.csv", priced("9.90"))
 	var sent atomic.Int64
@@ -83,7 +83,7 @@ func TestNightlyOnACopyChangesNothingOutside(t *testing.T) {
 // The pooler gives each transaction the next of its sessions, so a run can rely on none of them.
 func TestRunsThroughATransactionPooler(t *testing.T) {
 	t.Parallel()
-	b := setup(t)
+	b := setup(t).strict()
 	b.buy(label{n: 1})
 	b.file("a.csv", priced("9.40"))
 	want := b.run("--no-store")

@@ -19,7 +19,7 @@ import (
 // withSampleLabels loads the labels that the files in testdata bill. All their values are invented.
 func withSampleLabels(t *testing.T) *bundle {
 	t.Helper()
-	b := setup(t)
+	b := setup(t).strict("acme", "easypost", "shipengine")
 	b.exec(sample(t, "labels.sql"))
 	return b
 }
@@ -224,10 +224,10 @@ func TestRulesReclassifyStoredCharges(t *testing.T) {
 	t.Parallel()
 	b := withSampleLabels(t)
 	b.night("20 dhl " + b.file("a.csv", strings.Replace(sample(t, "dhl-premium.csv"), "YK,PREMIUM 12:00", "Q7,PRIVATE FUEL DOCK", 1)))
-	require.Equal(t, "30.00", b.finding("unknown_charge")["billed"])
+	require.Equal(t, dhlGood, b.outcome(), "an unknown name is part of the price")
 	for _, name := range []string{"Private Fuel Dock", "Q7"} {
-		b.night("21 dhl --allow-empty --rules " + b.rulesFile("carriers: {dhl: {charges: {"+name+": accessorial}}}"))
-		require.Equal(t, dhlGood, b.outcome())
+		b.night("21 dhl --allow-empty --rules " + b.rulesFile("carriers: {dhl: {charges: {"+name+": brokerage}}}"))
+		require.Equal(t, "2 lines amount_differs 60.00 tax 30.00", b.outcome())
 	}
 	b.night("21 ups ups-summary.csv --rules " + b.rulesFile("carriers: {ups: {dispute_days: 15, tolerances: {weight: {over: {minor: 50}}}}}"))
 	require.Equal(t, "2026-03-29", b.finding("adjustment")["dispute_by"])
@@ -244,7 +244,10 @@ func TestOnlyCheckedClaimsAreInTheDisputeFile(t *testing.T) {
 	b.night("21 acme --allow-empty")
 	require.Equal(t, "40.00", b.table("disputes-acme-0042.csv")[0]["amount_claimed"])
 
-	b.night("21 fedex " + b.file("a.csv", strings.NewReplacer("12.00,12.40", "13.00,13.40", "67.05", "68.05").Replace(sample(t, "fedex-good.csv"))))
+	b.night("21 fedex " + b.file("a.csv", strings.NewReplacer("12.00,12.40", "23.00,23.40", "67.05", "78.05").Replace(sample(t, "fedex-good.csv"))))
+	require.NotContains(t, b.listing(), "disputes-fedex-510087000.csv")
+	b.decide("dispute", b.finding("over_billed")["finding_id"])
+	b.night("21 fedex --allow-empty --save")
 	require.Equal(t, "transportation-charge", b.table("disputes-fedex-510087000.csv")[0]["line_no"])
 }
 

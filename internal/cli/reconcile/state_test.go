@@ -118,7 +118,7 @@ func TestRunAgainChangesNothing(t *testing.T) {
 
 func TestFindingsHaveALife(t *testing.T) {
 	t.Parallel()
-	b := setup(t)
+	b := setup(t).strict()
 	b.buy(label{n: 1})
 	b.buy(label{n: 2})
 	b.invoiceFile("march.csv", "INV-1", "9.40", row{tracking: tracking(1), amount: "9.40"})
@@ -203,7 +203,7 @@ func TestADecisionCoversNoMoreThanWasDecided(t *testing.T) {
 		}
 		t.Run(decide, func(t *testing.T) {
 			t.Parallel()
-			b := setup(t)
+			b := setup(t).strict()
 			b.buy(label{n: 1})
 			bill := func(amount string) {
 				b.invoiceFile("march.csv", "INV-1", amount, row{tracking: tracking(1), amount: amount})
@@ -371,7 +371,7 @@ func TestASavedAnswerMayNameAnything(t *testing.T) {
 
 func TestLookingBackChangesNoState(t *testing.T) {
 	t.Parallel()
-	b := setup(t)
+	b := setup(t).strict()
 	b.buy(label{n: 1})
 	b.invoiceFile("march.csv", "INV-1", "9.40", row{tracking: tracking(1), amount: "9.40"})
 	b.run("--as-of=2026-04-02")
@@ -457,7 +457,7 @@ func TestAnInvoiceThatChangesOvernight(t *testing.T) {
 // TestTheLastAcceptedInvoiceIsJudged: somebody accepted two corrections on one day.
 func TestTheLastAcceptedInvoiceIsJudged(t *testing.T) {
 	t.Parallel()
-	b := setup(t)
+	b := setup(t).strict()
 	b.buy(label{n: 1})
 	b.invoiceFile("march.csv", "INV-1", "8.40", row{tracking: tracking(1), amount: "8.40"})
 	b.run()
@@ -478,7 +478,7 @@ func TestTheLastAcceptedInvoiceIsJudged(t *testing.T) {
 // TestAcceptingAgainIsTheLastDecision: somebody accepts both corrections with one command, and then the first again.
 func TestAcceptingAgainIsTheLastDecision(t *testing.T) {
 	t.Parallel()
-	b := setup(t)
+	b := setup(t).strict()
 	b.buy(label{n: 1})
 	b.invoiceFile("march.csv", "INV-1", "8.40", row{tracking: tracking(1), amount: "8.40"})
 	b.run()
@@ -502,7 +502,7 @@ func TestAcceptingAgainIsTheLastDecision(t *testing.T) {
 // other content still.
 func TestAFileThatIsReadOtherwiseIsNoOtherInvoice(t *testing.T) {
 	t.Parallel()
-	b := setup(t)
+	b := setup(t).strict()
 	b.buy(label{n: 1})
 	columns := filepath.Join(t.TempDir(), "map.yaml")
 	export := func(name, net string) {
@@ -602,7 +602,7 @@ func TestANightWithNothingToReadIsNotForgotten(t *testing.T) {
 
 func TestOnlyAChangedInvoiceCanBeAccepted(t *testing.T) {
 	t.Parallel()
-	b := setup(t)
+	b := setup(t).strict()
 	b.buy(label{n: 1})
 	b.invoiceFile("march.csv", "INV-1", "9.40", row{tracking: tracking(1), amount: "9.40"})
 	b.run()

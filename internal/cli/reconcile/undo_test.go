@@ -49,7 +49,7 @@ func TestWithdrawnFileStaysWithdrawn(t *testing.T) {
 
 func TestDecisionReturnsWithItsFinding(t *testing.T) {
 	t.Parallel()
-	b := setup(t)
+	b := setup(t).strict()
 	b.buy(label{n: 1, cents: 1000})
 	b.buy(label{n: 2, cents: 1000})
 	b.bill("I1", "2026-03-09", "freight 1 14.00", "freight 2 10.00")
@@ -74,7 +74,7 @@ func TestDecisionReturnsWithItsFinding(t *testing.T) {
 func TestDecisionReturnsWithItsCredit(t *testing.T) {
 	t.Parallel()
 	for action, want := range map[string]string{"dispute": "I1 3.00 10.00", "write-off": "I1 0.00 13.00"} {
-		b := setup(t)
+		b := setup(t).strict()
 		b.buy(label{n: 1, cents: 1000})
 		b.bill("I1", "2026-03-09", "freight 1 14.00")
 		b.bill("C1", "2026-03-12", "adjustment 1 -1.00")

@@ -26,7 +26,7 @@ func priced(amount string) string {
 func TestChoosingAVersionNeedsNoFile(t *testing.T) {
 	t.Parallel()
 	for _, order := range [][2]string{{"8.40", "9.40"}, {"9.40", "8.40"}} {
-		b := setup(t)
+		b := setup(t).strict()
 		b.buy(label{n: 1})
 		b.deliver(priced(order[0]))
 		require.Equal(t, exitInput, b.deliver(priced(order[1])))
