@@ -22,7 +22,7 @@ func setupPaidMarch(t *testing.T) *bundle {
 	b.assignShop(2, "=outlet")
 	b.bill("I1", "2026-03-09", "freight 1 14.00")
 	b.bill("I2", "2026-03-10", "freight 2 20.00")
-	b.run()
+	b.setLedger("ledger: {}")
 	for number, amount := range map[string]string{"I1": "10", "I2": "20"} {
 		b.must("payments", "record", number, "--amount="+amount, "--reference==ACH;=1", "--date=2026-03-12")
 	}
@@ -30,9 +30,10 @@ func setupPaidMarch(t *testing.T) *bundle {
 	return b
 }
 
+// setLedger reconciles with the given rules, and withholds any overcharge.
 func (b *bundle) setLedger(rules string) {
 	b.t.Helper()
-	b.run("--rules=" + b.rulesFile("carriers: {sim: {"+rules+"}}"))
+	b.run("--rules=" + b.rulesFile("carriers: {sim: {tolerances: {price: {}}, "+rules+"}}"))
 }
 
 func TestJournalDetail(t *testing.T) {

@@ -83,7 +83,7 @@ func TestHoldOnAWholeInvoiceKeepsItsCost(t *testing.T) {
 		t.Parallel()
 		b := setupLabels(t, "800.02")
 		b.exec(`UPDATE labels SET cost_cents = 25000 WHERE cost_cents = 30000`)
-		b.run()
+		b.setLedger("ledger: {}")
 		require.Equal(t, map[string]int64{"freight": 75000, "held": 5002, "payable": -80002}, b.marchLedger())
 	})
 }
@@ -139,7 +139,7 @@ func TestPaymentsClearEachShopsPayable(t *testing.T) {
 	}
 	b.bill("I0", "2026-03-02", "freight 3 30.00")
 	b.bill("I1", "2026-03-09", "freight 1 10.00", "freight 2 24.00", "invoice_level - 1.00")
-	rules := "--rules=" + b.rulesFile("carriers: {sim: {shop_ledger: {north: {payable: N}, south: {payable: S}, west: {payable: W}}}}")
+	rules := "--rules=" + b.rulesFile("carriers: {sim: {tolerances: {price: {}}, shop_ledger: {north: {payable: N}, south: {payable: S}, west: {payable: W}}}}")
 	b.run(rules)
 	payables := func() map[string]int64 {
 		balances := b.marchLedger()

@@ -16,7 +16,7 @@ func TestPayments(t *testing.T) {
 	b := setup(t).strict()
 	b.buy(label{n: 1, cents: 1000})
 	b.bill("I1", "2026-03-09", "freight 1 14.00")
-	b.run("--rules=" + b.rulesFile("carriers: {sim: {payment_days: 7}}"))
+	b.run("--rules=" + b.rulesFile("carriers: {sim: {tolerances: {price: {}}, payment_days: 7}}"))
 	require.Equal(t, []string{"2026-03-16 open"}, b.columns(b.must("invoices"), "due_date", "status"))
 	for says, args := range map[string][]string{
 		"has 10.00 USD left to pay (14.00 USD including the withheld amount), not 14.01 USD": {"I1", "--amount=14.01"},
@@ -88,7 +88,7 @@ func TestClosedMonthNeverChanges(t *testing.T) {
 	b.exec(`UPDATE labels SET carrier = 'elsewhere' WHERE cost_cents = 4000`)
 	b.bill("I1", "2026-03-09", "freight 1 14.00", "tax 1 2.80")
 	config := func(code string) string {
-		return b.nightlyConfig("skip: [elsewhere]\nrules: " + b.rulesFile(`carriers: {sim: {ledger: {freight: `+code+`}, shop_ledger: {"=outlet": {freight: 06110}}}}`))
+		return b.nightlyConfig("skip: [elsewhere]\nrules: " + b.rulesFile(`carriers: {sim: {tolerances: {price: {}}, ledger: {freight: `+code+`}, shop_ledger: {"=outlet": {freight: 06110}}}}`))
 	}
 	b.nightly(config("6100"), 31)
 	journal := func(month string) []string {
