@@ -23,7 +23,7 @@ var (
 		Zone:      time.UTC,
 
 		Tolerances: map[invoice.Kind]reconcile.Tolerance{reconcile.Total: {}, reconcile.Price: {}},
-		KeysSince: time.Date(2026, 3, 30, 12, 0, 0, 0, time.UTC),
+		KeysSince:  time.Date(2026, 3, 30, 12, 0, 0, 0, time.UTC),
 	}
 	bought = time.Date(2026, 3, 1, 10, 0, 0, 0, time.UTC)
 )

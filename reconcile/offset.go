@@ -78,7 +78,7 @@ func (o *offsets) applyFixed(account []*Payable) {
 func (o *offsets) applyMovable(account []*Payable) {
 	apply := func(credit, p *Payable, limit int64) { o.add(credit, p, min(limit, p.ToPay())) }
 	open := filter(account, func(p *Payable) bool { return p.ToPay() > 0 })
-	credits := filter(account, func(p *Payable) bool { return p.unusedCredit() > 0 })
+	credits := filter(account, func(p *Payable) bool { return p.Owed() < 0 })
 	for _, credit := range credits {
 		for _, p := range filter(open, func(p *Payable) bool { return p.Credited > 0 && p.Date <= credit.Date }) {
 			apply(credit, p, p.Credited-p.CreditApplied)
@@ -93,7 +93,7 @@ func (o *offsets) applyMovable(account []*Payable) {
 
 // add moves up to limit of a negative balance to another invoice.
 func (o *offsets) add(credit, to *Payable, limit int64) {
-	cents, pair := min(credit.unusedCredit(), limit), [2]*Payable{credit, to}
+	cents, pair := min(-credit.Owed(), limit), [2]*Payable{credit, to}
 	if cents <= 0 {
 		return
 	}
@@ -104,9 +104,12 @@ func (o *offsets) add(credit, to *Payable, limit int64) {
 	credit.CreditApplied, to.CreditApplied = credit.CreditApplied-cents, to.CreditApplied+cents
 }
 
-// unusedCredit returns what the invoice can give to others. That excludes a payment for an amount that is now
-// held, because the carrier has granted no credit for it.
-func (p Payable) unusedCredit() int64 {
+// Owed returns the remaining balance. Unlike [Payable.ToPay], it is not negative for a withheld amount that has been paid,
+// because the carrier owes nothing until it grants a credit.
+func (p Payable) Owed() int64 {
+	if p.Paid > 0 && p.Paid >= p.Total-p.Recorded {
+		return p.ToPay() + p.Held // It is paid in full, even if more than its total is withheld.
+	}
 	settled := p.Paid + max(p.CreditApplied-p.Recorded, 0)
-	return -p.ToPay() - min(p.Held, max(settled-max(p.Approved()-p.Recorded, 0), 0))
+	return p.ToPay() + min(p.Held, max(settled-max(p.Approved()-p.Recorded, 0), 0))
 }

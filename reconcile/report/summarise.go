@@ -7,7 +7,6 @@ import (
 
 	"waybill/carrier"
 	"waybill/reconcile"
-	"waybill/reconcile/internal/payable"
 )
 
 // summarise adds up what was found.
@@ -71,7 +70,7 @@ func summariseInvoice(i *reconcile.Invoice, p *reconcile.Payable) summaryInvoice
 		Hold:       money(p.Held, i.Currency),
 		Transfers:  money(i.Transfers.Cents, i.Currency),
 
-		Paid: money(p.Paid, i.Currency), CreditApplied: money(p.CreditApplied, i.Currency), ToPay: money(payable.Owed(*p), i.Currency),
+		Paid: money(p.Paid, i.Currency), CreditApplied: money(p.CreditApplied, i.Currency), ToPay: money(p.Owed(), i.Currency),
 		DueDate: p.Due.String(), due: p.Due, Prepaid: p.Prepaid,
 	}
 	if !i.Unstated {

@@ -9,7 +9,6 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/reconcile"
-	"waybill/reconcile/internal/payable"
 	"waybill/reconcile/internal/record"
 	"waybill/reconcile/invoice"
 )
@@ -52,7 +51,7 @@ func (i Invoice) payable() reconcile.Payable {
 // After returns the invoice's balance after a further payment and further applied credit. Both may be negative.
 func (i Invoice) After(paid, credit int64) Invoice {
 	i.PaidCents, i.CreditAppliedCents = i.PaidCents+paid, i.CreditAppliedCents+credit
-	i.ToPayCents = payable.Owed(i.payable())
+	i.ToPayCents = i.payable().Owed()
 	return i
 }
 
@@ -155,7 +154,7 @@ func (s *Store) settledInvoices(ctx context.Context, f InvoiceFilter) ([]Invoice
 	offsets := reconcile.Offsets(payables)
 	for n, p := range payables {
 		i := &all[n]
-		i.PayCents, i.HoldCents, i.PaidCents, i.CreditAppliedCents, i.ToPayCents = p.Approved(), p.Held, p.Paid, p.CreditApplied, payable.Owed(*p)
+		i.PayCents, i.HoldCents, i.PaidCents, i.CreditAppliedCents, i.ToPayCents = p.Approved(), p.Held, p.Paid, p.CreditApplied, p.Owed()
 	}
 	slices.SortFunc(all, func(a, b Invoice) int { return cmp.Or(cmp.Compare(b.Date, a.Date), cmp.Compare(b.id, a.id)) })
 	return slices.DeleteFunc(all, func(i Invoice) bool { return !f.matches(i) }), offsets, nil

@@ -82,7 +82,7 @@ func TestDisputesRunToTheirEnd(t *testing.T) {
 	b.bill("I1", "2026-03-09", "freight 1 14.00", "freight 2 10.00", "freight 3 10.00", "freight NOTOURS 25.00")
 	b.bill("I2", "2026-03-16", "weight 2 7.00", "freight 3 10.00")
 	b.nightly(config, 16)
-	require.Contains(t, b.reported("2026-03-16/sim/report.html"), "Left out: 2 findings for 32.00 USD: not marked as disputed yet.")
+	require.Contains(t, b.reported("2026-03-16/sim/report.html"), "Left out: 3 findings for 36.00 USD: not marked as disputed yet.")
 	twice, over := b.findingID("billed_twice"), b.findingID("over_billed")
 	b.must("findings", "dispute", twice, over, b.findingID("late_adjustment"), b.findingID("billed_no_label"), "--why=claim 4711")
 	b.exec(`UPDATE findings SET disputed_on = disputed_on - 45 WHERE finding_id = $1`, twice)
@@ -123,6 +123,7 @@ func TestTaxAndFeesOfAWholeInvoice(t *testing.T) {
 	for night := 12; night <= 13; night++ { // The second night has the invoices' sums from the checkpoint.
 		b.nightly(config, night)
 		require.Equal(t, []string{"TAX 900.00 0.00", "SPLIT 400.00 0.00", "BIG 5000.00 30.00", "VAT 60.00 300.00"}, b.owed())
+		b.decide("dispute", b.findingID("over_billed"))
 	}
 	require.Equal(t, []string{"60.00 10.00"}, b.columns(b.reported("2026-03-13/sim/disputes-sim-SIM-1.csv"), "amount_claimed", "tax"))
 

@@ -411,6 +411,7 @@ func TestDecisionsOfAnEarlierReleaseBecomeAllocations(t *testing.T) {
 	b.bill("I2", "2026-03-10", "freight 2 40.00")
 	b.bill("C1", "2026-03-20", "adjustment - -60.00")
 	b.bill("I3", "2026-03-25", "freight 3 15.00")
+	b.run("--rules=" + b.rulesFile("carriers: {sim: {tolerances: {total: {}}}}"))
 	b.nightly(config, 31)
 	for _, invoiceNo := range []string{"I1", "I2", "I3"} {
 		id := b.findingID("over_billed", invoiceNo)

@@ -67,12 +67,12 @@ func TestACreditNoteGivesItsRecordedCreditToo(t *testing.T) {
 
 func TestAFixedCreditStillSettlesTheTax(t *testing.T) {
 	t.Parallel()
-	b := setup(t).strict()
+	b := setup(t)
 	b.buy(label{n: 1, cents: 1000})
 	b.bill("I1", "2026-03-07", "freight 1 15.00", "tax 1 3.00")
 	b.bill("C1", "2026-03-08", "adjustment 1 -5.00")
 	b.bill("C2", "2026-03-09", "adjustment 1 -5.00", "tax 1 -1.00")
-	config := b.nightlyConfig("")
+	config := b.nightlyConfig("rules: " + b.rulesFile("carriers: {sim: {tolerances: {price: {}, address_correction: {}}}}"))
 	b.nightly(config, 30)
 	b.must("payments", "record", "I1", "--amount=7", "--reference=bank", "--date=2026-03-25")
 	b.bill("I2", "2026-03-31", "address_correction 1 3.00")

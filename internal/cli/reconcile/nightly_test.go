@@ -126,7 +126,7 @@ func startMail(t *testing.T) (box mailbox, port string) {
 
 func TestNightlySendsItsSummary(t *testing.T) {
 	t.Parallel()
-	b := setup(t).strict()
+	b := setup(t)
 	b.buy(label{n: 1})
 	b.file("a.csv", priced("9.90"))
 	b.env["HOOK_SECRET"] = "whsec_" + base64.StdEncoding.EncodeToString([]byte("a secret for this test"))
@@ -145,7 +145,7 @@ func TestNightlySendsItsSummary(t *testing.T) {
 	config := b.nightlyConfig(fmt.Sprintf(`rules: %s
 notify:
   smtp: {host: 127.0.0.1, port: %s, tls: none, from: waybill@example.com, to: [finance@example.com]}
-  webhook: {url: "%s/private", secret_env: HOOK_SECRET}`, b.rulesFile("carriers: {sim: {dispute_days: 10}}"), port, receiver.URL))
+  webhook: {url: "%s/private", secret_env: HOOK_SECRET}`, b.rulesFile("carriers: {sim: {tolerances: {total: {}}, dispute_days: 10}}"), port, receiver.URL))
 
 	got := b.nightly(config, 20)
 	require.Equal(t, exitFindings, got.status, got)

@@ -66,7 +66,7 @@ func TestRunFindsWhatWasPlanted(t *testing.T) {
 		"error billed_twice SIM000001 8.40",
 		"error possible_duplicate_line SIM000002 8.40",
 		"error over_billed SIM000003 2.00",
-		"info adjustment SIM000004 0.75",
+		"warning adjustment SIM000004 0.75",
 		"warning under_billed SIM000005 -0.50",
 		"error billed_voided SIM000006 8.40",
 		"warning never_billed SIM000008 -8.40",

@@ -62,12 +62,12 @@ func TestNightlyOnACopyChangesNothingOutside(t *testing.T) {
 	b.as(manualGrants(t)[:5])
 	require.Equal(t, exitFindings, b.nightly(config, 20).status)
 	reports := func() []string {
-		return []string{b.reported("2026-03-20/nightly.json"), b.reported("2026-03-20/sim/disputes-sim-SIM-1.csv")}
+		return []string{b.reported("2026-03-20/nightly.json"), b.reported("2026-03-20/sim/exceptions.csv")}
 	}
 	original := reports()
 
 	require.NoError(t, lineage.Raise(t.Context(), b.pool, "loaded from a dump"))
-	b.exec(`UPDATE labels SET cost_cents = 990`) // The claim would be withdrawn.
+	b.exec(`UPDATE labels SET cost_cents = 990`) // The finding would be withdrawn.
 	got := b.nightly(config, 20, "--full")
 	require.Equal(t, exitInternal, got.status)
 	require.Contains(t, got.stderr, "loaded from a dump")

@@ -171,7 +171,7 @@ func TestFeedTransactionsAreMerged(t *testing.T) {
 	b.night("04 easypost " + b.file("b.csv", strings.ReplaceAll(good, "5.12", "5.00")))
 	require.Equal(t, easypostGood+"; transaction_changed", b.outcome())
 
-	b.night("20 easypost easypost-adjustments-1.csv --rules " + b.rulesFile("carriers: {easypost: {dispute_days: 10}}"))
+	b.night("20 easypost easypost-adjustments-1.csv --rules " + b.rulesFile("carriers: {easypost: {tolerances: {total: {}}, dispute_days: 10}}"))
 	require.Equal(t, "2026-03-30", b.finding("late_adjustment")["dispute_by"], "counted from the day it was received")
 }
 

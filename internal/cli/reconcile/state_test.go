@@ -238,7 +238,7 @@ func TestADecisionCoversNoMoreThanWasDecided(t *testing.T) {
 			require.Equal(t, evaluate.Actor, actor)
 			shown := b.command("findings", "show", id)
 			require.Equal(t, exitClean, shown.status, shown.stderr)
-			require.Regexp(t, `(?s)kind +over_billed\n.*difference +`+left+` USD\n.*advice +Claim the difference\.[^\n]*\n.* by ann: small[^\n]*\n.* open by reconcile: `+reopened,
+			require.Regexp(t, `(?s)kind +over_billed\n.*difference +`+left+` USD\n.*advice +Check the parcel's weight[^\n]*\n.* by ann: small[^\n]*\n.* open by reconcile: `+reopened,
 				shown.stdout)
 			require.Equal(t, exitUsage, b.command("findings", "show", "F-00000000000000000000").status)
 			require.Contains(t, why, grew)
