@@ -2,6 +2,8 @@ package report
 
 import (
 	"cmp"
+	"maps"
+	"slices"
 
 	"waybill/reconcile"
 )
@@ -39,6 +41,12 @@ var groupTitles = map[reconcile.ReviewGroup]string{
 func GroupTitle(g reconcile.ReviewGroup) string {
 	return cmp.Or(groupTitles[g], CauseTitle(reconcile.Cause(g)))
 }
+
+// Groups lists the names of the review groups that are no kind of finding.
+func Groups() []reconcile.ReviewGroup { return slices.Sorted(maps.Keys(groupTitles)) }
+
+// Causes lists the names of the causes that are neither a kind of finding nor a surcharge.
+func Causes() []reconcile.Cause { return slices.Sorted(maps.Keys(causeTitles)) }
 
 // groupAdvice covers the groups that are no kind, and the kinds whose own advice does not suit a review.
 var groupAdvice = map[reconcile.ReviewGroup]string{ //nolint:gosec // G101: a credit is not a credential.

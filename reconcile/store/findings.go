@@ -14,6 +14,7 @@ import (
 	"waybill/reconcile"
 	"waybill/reconcile/internal/record"
 	"waybill/reconcile/invoice"
+	"waybill/reconcile/report"
 )
 
 // FindingFilter selects findings. Empty fields match everything.
@@ -58,7 +59,19 @@ func (f FindingFilter) args() (pgx.NamedArgs, error) {
 	} {
 		args[name], err = text, cmp.Or(err, checkText(text))
 	}
-	return args, err
+	return args, cmp.Or(err, f.checkNames())
+}
+
+// checkNames refuses a mistyped name, because an empty list would suggest that nothing needs review.
+func (f FindingFilter) checkNames() error {
+	kinds := append(report.Kinds(), "")
+	switch _, surcharge := reconcile.Cause(f.Cause).Surcharge(); {
+	case !slices.Contains(kinds, f.Group) && !slices.Contains(report.Groups(), reconcile.ReviewGroup(f.Group)):
+		return fmt.Errorf("%w: the group %.60q must be a kind of finding or one of %s", ErrInvalid, f.Group, report.Groups())
+	case !slices.Contains(kinds, f.Cause) && !slices.Contains(report.Causes(), reconcile.Cause(f.Cause)) && !surcharge:
+		return fmt.Errorf("%w: the cause %.60q must be a kind of finding, surcharge:NAME or one of %s", ErrInvalid, f.Cause, report.Causes())
+	}
+	return nil
 }
 
 // findingSorts give each order as an ascending number, in SQL and in Go.

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"os/user"
+	"slices"
 	"strings"
 
 	"github.com/alecthomas/kong"
@@ -11,7 +12,9 @@ import (
 	"waybill/internal/finance"
 	"waybill/internal/operations/audit"
 	"waybill/internal/platform/command"
+	"waybill/internal/platform/suggest"
 	"waybill/reconcile"
+	"waybill/reconcile/report"
 	"waybill/reconcile/store"
 )
 
@@ -31,16 +34,26 @@ type findingsCommand struct {
 }
 
 type findingFlags struct {
-	Carrier string `placeholder:"NAME" help:"Only this carrier's findings."`
-	State   string `default:"waiting" enum:"waiting,new,open,acknowledged,disputed,credited,cleared,all" placeholder:"STATE" help:"waiting (new and open), new, open, acknowledged, disputed, credited, cleared or all."`
-	Invoice string `placeholder:"NUMBER" help:"Only this invoice's findings."`
-	Kind    string `placeholder:"KIND" help:"Only findings of this kind, such as billed_twice."`
-	Group   string `placeholder:"GROUP" help:"Only findings in this group, such as corrections."`
-	Cause   string `placeholder:"CAUSE" help:"Only findings with this cause, such as weight."`
+	Carrier string   `placeholder:"NAME" help:"Only this carrier's findings."`
+	State   string   `default:"waiting" enum:"waiting,new,open,acknowledged,disputed,credited,cleared,all" placeholder:"STATE" help:"waiting (new and open), new, open, acknowledged, disputed, credited, cleared or all."`
+	Invoice string   `placeholder:"NUMBER" help:"Only this invoice's findings."`
+	Kind    kindFlag `placeholder:"KIND" help:"Only findings of this kind, such as billed_twice."`
+	Group   string   `placeholder:"GROUP" help:"Only findings in this group, such as corrections."`
+	Cause   string   `placeholder:"CAUSE" help:"Only findings with this cause, such as weight."`
+}
+
+type kindFlag string
+
+// Validate refuses a kind that no finding can have.
+func (k kindFlag) Validate() error {
+	if k != "" && !slices.Contains(report.Kinds(), string(k)) {
+		return fmt.Errorf("%.60q is no kind of finding.%s", k, suggest.Hint(string(k), report.Kinds()))
+	}
+	return nil
 }
 
 func (f findingFlags) filter() store.FindingFilter {
-	return store.FindingFilter{Carrier: f.Carrier, State: f.State, InvoiceNo: f.Invoice, Kind: f.Kind, Group: f.Group, Cause: f.Cause}
+	return store.FindingFilter{Carrier: f.Carrier, State: f.State, InvoiceNo: f.Invoice, Kind: string(f.Kind), Group: f.Group, Cause: f.Cause}
 }
 
 type listCommand struct {

@@ -28,6 +28,10 @@ func TestSmallDifferencesAreDisputedAndCreditedAsOne(t *testing.T) {
 	require.Equal(t, 1, b.count("findings"))
 	require.Equal(t, []string{"I1 24.00 120.00"}, b.owed())
 	id := b.findingID("small_differences")
+	for _, flag := range []string{"--kind=small_differences", "--group=small_differences", "--cause=base_rate"} {
+		require.Contains(t, b.must("findings", "list", flag), id)
+		b.refuses([]string{"findings", "list", flag + "x"}, "kind of finding")
+	}
 	b.decide("dispute", id)
 	require.Equal(t, []string{"24.00 4.00"}, b.columns(b.must("disputes", "file", "--carrier=sim"), "amount_claimed", "tax"))
 
