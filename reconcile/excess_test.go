@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
@@ -36,7 +35,7 @@ func TestEqualAmountsGetEqualTreatment(t *testing.T) {
 				texts = append(texts, price+", "+kind+" "+extra, price+" | "+kind+" "+extra)
 			}
 			for _, text := range texts {
-				assert.Equal(t, held, judgeParcel(t, tolerating(nil), quote, text).Balances[0].Held, text)
+				require.Equal(t, held, judgeParcel(t, tolerating(nil), quote, text).Balances[0].Held, text)
 			}
 		}
 	}
@@ -71,7 +70,7 @@ func TestAParcelHasOneAllowance(t *testing.T) {
 		{tolerances{invoice.Weight: over(900)}, "freight 12 | weight 9, fuel 2", "23.00 0.00"},
 		{tolerances{invoice.Residential: {}}, "freight 12, residential 3", "12.00 3.00; over_billed I1 3.00"},
 	} {
-		assert.Equal(t, tt.want, outcome(judgeParcel(t, tolerating(tt.set), 12_00, tt.text)), tt.text)
+		require.Equal(t, tt.want, outcome(judgeParcel(t, tolerating(tt.set), 12_00, tt.text)), tt.text)
 	}
 }
 
@@ -84,7 +83,7 @@ func TestCauseOfAHigherPrice(t *testing.T) {
 		"freight 7.50, residential 3, fuel 2.10":   reconcile.CauseRate,
 		"freight 7, residential 3, fuel 2, area 2": reconcile.CauseArea,
 	} {
-		assert.Equal(t, want, judgeParcel(t, tolerating(nil), 12_00, text).Differences[0].Cause, text)
+		require.Equal(t, want, judgeParcel(t, tolerating(nil), 12_00, text).Differences[0].Cause, text)
 	}
 }
 
@@ -138,8 +137,8 @@ func TestChargesBeforeTheFirstDay(t *testing.T) {
 		"invoice_level 400 | invoice_level 400": "400.00 400.00; invoice_level_charge I2 400.00",
 	} {
 		v := r.Judge(reconcile.Group{Charges: statement(t, text)})
-		assert.Equal(t, want, outcome(v), text)
-		assert.Empty(t, v.Credits, text)
+		require.Equal(t, want, outcome(v), text)
+		require.Empty(t, v.Credits, text)
 	}
 }
 
