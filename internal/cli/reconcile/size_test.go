@@ -16,11 +16,13 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+
+	"waybill/test/testdb"
 )
 
-var sizeLines = flag.Int("size.lines", 200_000, "lines and labels of the larger history")
+var sizeLines = flag.Int("size.lines", 200_000, "labels of the larger history; its invoices have 20% more lines")
 
-const linesPerInvoice = 5000
+const labelsPerInvoice = 5000
 
 // TestSize is the benchmark behind `make bench-reconcile`. It reports the time of a first run, and
 // of the same night on a history and on ten times that history, without and with an intent in doubt. Only memory is asserted.
@@ -35,12 +37,15 @@ func TestSize(t *testing.T) {
 		b := setup(t)
 		bundles = append(bundles, b)
 		b.buyAndBill(0, history, 1)
-		b.measure(binary, fmt.Sprint("first run, ", history, " lines"), "run", "--carrier=sim", "--as-of=2026-03-01", "--out="+b.out, b.in)
+		b.measure(binary, fmt.Sprint("first run, ", history, " labels"), "run", "--carrier=sim", "--as-of=2026-03-01", "--out="+b.out, b.in)
 		config := "--config=" + b.nightlyConfig("settle: true")
 		b.measure(binary, "first nightly", "nightly", config, "--as-of=2026-03-01")
+		b.acknowledgeLegitimate(binary, history)
 		nights[i] = func(day int) time.Duration {
-			b.buyAndBill(*sizeLines+day*linesPerInvoice, linesPerInvoice, day)
-			return b.measure(binary, fmt.Sprint("night after ", history, " lines"), "nightly", config, fmt.Sprint("--as-of=2026-03-0", day))
+			b.buyAndBill(*sizeLines+day*labelsPerInvoice, labelsPerInvoice, day)
+			spent := b.measure(binary, fmt.Sprint("night after ", history, " labels"), "nightly", config, fmt.Sprint("--as-of=2026-03-0", day))
+			b.acknowledgeLegitimate(binary, labelsPerInvoice)
+			return spent
 		}
 	}
 	compare := func(what string, firstDay int) {
@@ -57,9 +62,25 @@ func TestSize(t *testing.T) {
 	compare("with an intent in doubt", 5)
 }
 
-func (b *bundle) measure(binary, what string, args ...string) time.Duration {
+func (b *bundle) process(binary string, args ...string) *exec.Cmd {
 	run := exec.CommandContext(b.t.Context(), binary, args...)
 	run.Env = append(os.Environ(), "DATABASE_URL="+b.url)
+	return run
+}
+
+// acknowledgeLegitimate acknowledges the findings of the newly billed labels. Overcharges stay open.
+func (b *bundle) acknowledgeLegitimate(binary string, labels int) {
+	ids := testdb.Column[string](b.t, b.pool, `
+		SELECT finding_id FROM findings WHERE state IN ('new', 'open') AND kind IN ('adjustment', 'billed_no_label')`)
+	require.InDelta(b.t, labels/20, len(ids), 5, "5%% of %d parcels need a decision", labels)
+	for batch := range slices.Chunk(ids, 1000) {
+		out, err := b.process(binary, append([]string{"findings", "ack", "--actor=clerk", "--why=correct"}, batch...)...).CombinedOutput()
+		require.NoError(b.t, err, string(out))
+	}
+}
+
+func (b *bundle) measure(binary, what string, args ...string) time.Duration {
+	run := b.process(binary, args...)
 	began := time.Now()
 	out, err := run.CombinedOutput()
 	spent := time.Since(began)
@@ -71,7 +92,7 @@ func (b *bundle) measure(binary, what string, args ...string) time.Duration {
 	return spent
 }
 
-// buyAndBill buys n labels on a day of March and writes their invoices. One in 1,000 is overbilled.
+// buyAndBill buys n labels on a day of March and writes their invoices.
 func (b *bundle) buyAndBill(after, n, day int) {
 	date := fmt.Sprint("2026-03-0", day)
 	b.exec(`
@@ -93,13 +114,46 @@ func (b *bundle) buyAndBill(after, n, day int) {
 	require.NoError(b.t, err)
 	w := bufio.NewWriter(file)
 	fmt.Fprintln(w, "invoice_no,invoice_date,carrier,account,currency,line_no,kind,tracking_no,reference,amount,invoice_total")
-	for first := after; first < after+n; first += linesPerInvoice {
-		lines := min(linesPerInvoice, after+n-first)
-		total := 840*lines + lines/1000*100
-		for i := 1; i <= lines; i++ {
-			fmt.Fprintf(w, "INV-%d,%s,sim,SIM-1,USD,%d,freight,SIM%012d,%s,%d.40,%d.%02d\n",
-				first, date, i, (first+i)*7919%1000000007, reference(first+i), 9-min(i%1000, 1), total/100, total%100)
+	for first := after; first < after+n; first += labelsPerInvoice {
+		var lines []sizeLine
+		for i := range min(labelsPerInvoice, after+n-first) {
+			lines = append(lines, sizeLinesOf(first+i+1)...)
+		}
+		var total int
+		for _, l := range lines {
+			total += l.cents
+		}
+		for i, l := range lines {
+			fmt.Fprintf(w, "INV-%d,%s,sim,SIM-1,USD,%d,%s,%s,%s,%d.%02d,%d.%02d\n",
+				first, date, i+1, l.kind, l.tracking, l.reference, l.cents/100, l.cents%100, total/100, total%100)
 		}
 	}
 	require.NoError(b.t, errors.Join(w.Flush(), file.Close()))
+}
+
+type sizeLine struct {
+	kind, tracking, reference string
+	cents                     int
+}
+
+// sizeLinesOf bills label n. For every 100 labels there are 15 routine differences, 2 large corrections and 3 parcels
+// without a label. One label in 1,000 is overbilled.
+func sizeLinesOf(n int) []sizeLine {
+	charge := func(kind string, cents int) sizeLine {
+		return sizeLine{kind, fmt.Sprintf("SIM%012d", n*7919%1000000007), reference(n), cents}
+	}
+	freight := charge("freight", 840)
+	switch percentile := n % 100; {
+	case percentile < 12:
+		return []sizeLine{freight, charge("residential", 366)}
+	case percentile < 15:
+		return []sizeLine{freight, charge("weight", 210)}
+	case percentile < 17:
+		return []sizeLine{freight, charge("weight", 1250)}
+	case percentile < 20:
+		return []sizeLine{freight, {"freight", fmt.Sprintf("OUT%012d", n), "", 1120}}
+	case n%1000 == 999:
+		freight.cents += 1000
+	}
+	return []sizeLine{freight}
 }
