@@ -76,6 +76,10 @@ func TestReleases(t *testing.T) {
 				run(check.name, check.run)
 			}
 		}
+		// This is the last release that matches an invoice only with the labels of one account.
+		if commit(released) == "e7ae5a9f" {
+			run("MisfiledInvoices", testMisfiledInvoices)
+		}
 		// A process of these releases that is still running after the upgrade must not damage newer data.
 		if !includes(t, released, "e30978c4") {
 			run("OutdatedWorkerLeavesKafkaEvents", testOutdatedWorkerLeavesKafkaEvents)
