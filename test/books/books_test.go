@@ -61,11 +61,15 @@ func (p *play) run() {
 		p.reopenIfDue()
 		p.deliverInvoices()
 		p.exportFeed()
-		p.evaluate(p.today, carriers, "nightly", "--config", p.path("reconcile.yaml"), "--as-of", p.today.String())
+		p.runNight()
 		p.checkNight(p.afterStep())
 		p.work()
 		p.closeIfDue()
 	}
+}
+
+func (p *play) runNight() {
+	p.evaluate(p.today, carriers, "nightly", "--config", p.path("reconcile.yaml"), "--as-of", p.today.String())
 }
 
 func (p *play) oneIn(n int) bool { return p.rng.IntN(n) == 0 }

@@ -65,10 +65,11 @@ var findingKinds = map[string][]string{
 	"no label":                 {"billed_no_label"},
 	"charged after void":       {"billed_voided"},
 	"void not credited":        {"void_credit_missing"},
-	"large correction":         {"adjustment"},
+	"small differences":        {"small_differences"},
+	"correction":               {"adjustment"},
 	"later address_correction": {"late_adjustment", "adjustment"},
 	"later chargeback":         {"chargeback"},
-	"later unknown":            {"unknown_charge"},
+	"later unknown":            {"late_adjustment"},
 	"large fee":                {"invoice_level_charge"},
 	"large duty":               {"tax_or_duty"},
 	"repeated duty":            {"billed_twice", "tax_or_duty"},
@@ -94,6 +95,11 @@ func (p *play) decideFaults(findings []row) *truth {
 			p.decide(f, action)
 		}
 		p.reconcile(args...)
+		// A reopened excess that fits the allowance stays withheld until the next evaluation.
+		now := p.truth(p.today)
+		if action == "reopen" && slices.ContainsFunc(chosen[action], func(f *fault) bool { return f.isExcess() && now.find(f.claim) == nil }) {
+			p.runNight()
+		}
 		t = p.afterStep()
 	}
 	for _, f := range chosen["credit"] {

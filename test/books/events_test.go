@@ -22,6 +22,7 @@ var requiredEvents = []string{
 	"file for a closed month", "transaction with two dates",
 	"full credit", "partial credit", "credit without tax", "excess credit",
 	"tax held per shipment", "tax held per invoice", "void within grace", "claim", "accrual",
+	"routine excess", "excess approved after a credit", "allowance used up", "decided excess within the allowance",
 	"close", "adjustment", "void after month end", "payment after month end", "incremental night",
 	"lump credit to one finding", "lump credit to several findings", "lump credit wholly allocated", "lump credit partly allocated",
 	"finding partly settled by a lump credit", "finding settled by a lump credit", "allocation undone", "credited finding reopened",
@@ -55,9 +56,17 @@ func (e *events) addFrom(t *truth) {
 			e.addIf(f.reason == "duplicate", "piece billed twice")
 			e.addIf(f.reason == "overcharge", "pieces above the cost")
 		}
+		if b := f.line.balance; f.isExcess() && f.net > 0 && f.net <= allowance(b.label.cost) {
+			e.addIf(t.approvedExcess(b) > 0, "allowance used up")
+			e.addIf(t.approvedExcess(b) == 0, "decided excess within the allowance")
+		}
 		e.addIf(f.net == 0 && f.held() > 0, "credit without tax")
 		e.addIf(f.tax > 0 && f.line.balance.account.tax == taxPerShipment, "tax held per shipment")
 		e.addIf(f.tax > 0 && f.line.balance.account.tax == taxPerInvoice, "tax held per invoice")
+	}
+	for _, f := range t.routine {
+		e.addIf(t.printed(f) == 0, "routine excess")
+		e.addIf(t.printed(f) > 0, "excess approved after a credit")
 	}
 	for _, l := range t.lines {
 		if charge := l.refunds; charge != nil && charge.invoice.counts(t.asOf) {

@@ -13,6 +13,7 @@ type series int
 const (
 	regular     series = 0
 	customs     series = 2 // untaxed
+	raised      series = 3 // with higher rates for all parcels
 	creditNotes series = 4 // taxed, or not, as a whole
 	mistaken    series = 5
 )
@@ -40,6 +41,7 @@ func generate(rng *rand.Rand) *world {
 		}
 		if !a.prepaid {
 			g.lumpCredits(g.accountFees(a))
+			g.raiseRates(a)
 			g.wrongFile(a)
 			g.misstateTotal(a)
 		}
@@ -188,6 +190,18 @@ func (g *generator) lumpCredits(fees *balance) {
 // misstateTotal makes the stated total of one regular invoice differ from the sum of its lines.
 func (g *generator) misstateTotal(a account) {
 	g.freight(g.buy(a, g.dayIn(10, 75)), 0).invoice.misstated = []int64{2, -2, g.cents(100, 3000)}[g.rng.IntN(3)]
+}
+
+// raiseRates overbills five parcels on an invoice of their own, each within its allowance. The carrier may refund two.
+func (g *generator) raiseRates(a account) {
+	on := g.invoice(a, raised, g.dayIn(5, 60))
+	on.differences = &line{balance: &balance{account: a}, invoice: on, kind: "freight", decided: map[string]*decision{}}
+	for i := range 5 {
+		b, extra := g.buy(a, on.date-g.dayIn(0, 4)), g.cents(20, 5_00)
+		if l := g.post(b, on, "freight", b.label.cost+extra); i < 2 {
+			g.maybeCredit(l, extra)
+		}
+	}
 }
 
 // wrongFile bills a label before or after its real invoice does, and another company's parcel.

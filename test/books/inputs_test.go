@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"waybill/test/testdb"
 )
@@ -37,6 +38,45 @@ func (w *waybill) insertLabel(b *balance) {
 			WITH label AS (UPDATE labels SET pieces = $2 WHERE tracking_no = $1 RETURNING label_id)
 			INSERT INTO label_pieces SELECT label_id, $3, $4, '' FROM label`, b.tracking, l.pieces, piece+1, b.pieceNumber(piece))
 	}
+}
+
+// purchase is a label in US dollars for a single parcel.
+type purchase struct {
+	entry, account, tracking string
+	cost                     int64
+	bought                   day
+	voided                   bool // three hours after the purchase
+}
+
+// insertPurchases stores many labels and their intents at once.
+func (w *waybill) insertPurchases(purchases []purchase) {
+	w.t.Helper()
+	rows := make([]map[string]any, len(purchases))
+	for i, p := range purchases {
+		rows[i] = map[string]any{
+			"entry": p.entry, "account": p.account, "tracking": p.tracking, "cost": p.cost, "bought": p.bought.at(12, time.UTC), "voided": p.voided,
+		}
+	}
+	testdb.Exec(w.t, w.pool, `
+		WITH purchases AS (
+			SELECT *, md5(tracking)::uuid AS id, 'SO' || tracking AS name
+			FROM jsonb_to_recordset($1) AS p (entry text, account text, tracking text, cost bigint, bought timestamptz, voided boolean)
+		), intents AS (
+			INSERT INTO label_intents (
+				intent_id, label_id, caller_id, idem_key, request_hash, request_id, order_text, parcel_no,
+				label_version, carrier, reference, request, state, created_at, finished_at
+			)
+			SELECT id, id, 'shop', name, sha256(''), 'r', name, 1, 1, entry, name, '{}', 'purchased', bought, bought FROM purchases
+		)
+		INSERT INTO labels (
+			label_id, intent_id, caller_id, order_text, parcel_no, label_version, carrier, account, service, tracking_no,
+			cost_cents, currency, label_format, created_by_key, carrier_key, reference, carrier_label_id, learned_by, bought_at
+		)
+		SELECT id, id, 'shop', name, 1, 1, entry, account, 'ground', tracking, cost, 'USD', 'pdf', name, name, name, name, 'call', bought
+		FROM purchases`, rows)
+	testdb.Exec(w.t, w.pool, `
+		UPDATE labels SET void_state = 'voided', voided_at = bought_at + interval '3 hours'
+		FROM jsonb_to_recordset($1) AS p (tracking text, voided boolean) WHERE voided AND label_id = md5(p.tracking)::uuid`, rows)
 }
 
 func (w *waybill) voidLabel(b *balance) {

@@ -29,11 +29,14 @@ const excessQuery = `
 	WITH standing AS (` + standingAllocations + `), lines AS (
 		SELECT invoice_no, split_part(tracking_no, '` + pieceSuffix + `', 1) AS shipment,
 			sum(greatest(l.cents, 0)) AS charges, sum(greatest(-l.cents, 0)) AS credits
-		FROM invoice_lines l JOIN invoices USING (invoice_id) WHERE kind <> 'tax' GROUP BY 1, 2
+		FROM invoice_lines l JOIN invoices USING (invoice_id) WHERE kind <> 'tax' GROUP BY 1, ROLLUP (2)
 	), targets AS (
 		SELECT finding_id, sum(p.cents - p.tax_cents) AS net, sum(p.tax_cents) AS tax, coalesce(min(charges), 0) AS charges
 		FROM applied_credits p JOIN findings f USING (finding_id)
-		LEFT JOIN lines l ON (l.invoice_no, l.shipment) = (f.invoice_no, split_part(f.tracking_no, '` + pieceSuffix + `', 1))
+		LEFT JOIN lines l ON l.invoice_no = f.invoice_no AND CASE f.kind
+			WHEN 'small_differences' THEN l.shipment IS NULL -- the whole invoice
+			ELSE l.shipment = split_part(f.tracking_no, '` + pieceSuffix + `', 1)
+		END
 		GROUP BY finding_id
 	), limits (what, id, allocated, most) AS (
 		SELECT 'credit', credit_id, (
@@ -73,6 +76,11 @@ func (p *play) checkRecovered(t *truth, step string) {
 		a := s.line.balance.account
 		if settled.add(s.net+s.tax, a.carrier, a.currency); s.credit == nil {
 			received.add(s.net+s.tax, a.carrier, a.currency)
+		}
+	}
+	for _, l := range t.lines {
+		if charge := l.refunds; charge != nil && charge.invoice.differences != nil {
+			settled.add(l.credited(), l.balance.account.carrier, l.balance.account.currency)
 		}
 	}
 	for _, r := range p.list("disputes") {

@@ -2,6 +2,8 @@
 //
 // The test keeps its own record of what is owed. It shares no code with the evaluator: it inserts labels, runs
 // commands and reads their output.
+//
+// TestWorkload and TestOrdinaryInvoices use carriers' own formats, and check how much review the default rules ask for.
 package books
 
 import (

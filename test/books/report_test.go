@@ -15,6 +15,16 @@ func (p *play) checkReport(t *truth, r report) {
 	p.checkInvoices(t, r)
 	p.checkAccruals(t, r)
 	p.checkExcessCredits(t, r)
+	p.checkClaims(r)
+}
+
+// checkClaims requires a dispute for every claim that Waybill cannot prove.
+func (p *play) checkClaims(r report) {
+	for _, e := range r.exceptions {
+		if e["state"] != "disputed" && slices.ContainsFunc(r.claims, func(c row) bool { return c["finding_id"] == e["finding_id"] }) {
+			require.Contains(p.t, []string{"billed_twice", "billed_voided", "void_credit_missing"}, e["kind"], "%s: claimed unasked: %v", p.today, e)
+		}
+	}
 }
 
 func (r row) balanceKey() string {
@@ -144,7 +154,7 @@ func (p *play) checkExcessCredits(t *truth, r report) {
 	for b, cents := range net {
 		if cents < 0 && b.tracking != "" {
 			p.seen.add("excess credit")
-			kinds := []string{"credit_unexpected", "chargeback", "unknown_charge"} // The last two may be negative.
+			kinds := []string{"credit_unexpected", "chargeback"} // A chargeback may be negative.
 			switch {
 			case b.label == nil:
 				kinds = []string{"billed_no_label"}

@@ -19,6 +19,7 @@ var scenarios = []scenario{
 	{(*generator).smallCorrection, true},
 	{(*generator).largeCorrection, true},
 	{(*generator).laterCharge, true},
+	{(*generator).excessesAddUp, true},
 	{(*generator).twoWrongCharges, true},
 	{(*generator).creditBeforeWrongCharge, true},
 	{(*generator).creditedTwice, true},
@@ -45,8 +46,25 @@ func (g *generator) billedLate(b *balance) {
 	g.post(b, g.invoice(b.account, regular, b.label.bought+g.dayIn(15, 45)), "freight", b.label.cost)
 }
 
+// excess returns an amount that is mostly above the parcel's allowance.
+func (g *generator) excess(b *balance) int64 {
+	limit := allowance(b.label.cost)
+	if g.oneIn(5) {
+		return g.cents(20, limit)
+	}
+	return g.cents(limit+1, limit+2000)
+}
+
+// excessesAddUp bills three amounts that each fit the allowance. The second is too much after the first, but the third is not.
+func (g *generator) excessesAddUp(b *balance) {
+	limit := allowance(b.label.cost) / 5 * 5
+	extra := g.cents(20, limit-20)
+	second := g.post(b, g.later(g.freight(b, extra)), "address_correction", limit-extra+5)
+	g.post(b, g.later(second), "unknown", limit-extra)
+}
+
 func (g *generator) overcharged(b *balance) {
-	extra := g.cents(20, 2000)
+	extra := g.excess(b)
 	g.maybeCredit(g.freight(b, extra), extra)
 }
 
@@ -78,12 +96,12 @@ func (g *generator) foreignParcel(b *balance) {
 }
 
 func (g *generator) smallCorrection(b *balance) {
-	limit := correctionLimit(b.label.cost) / 5 * 5
+	limit := allowance(b.label.cost) / 5 * 5
 	g.post(b, g.freight(b, 0).invoice, "weight", min(limit, g.cents(5, 2*limit)))
 }
 
 func (g *generator) largeCorrection(b *balance) {
-	above := correctionLimit(b.label.cost)/5*5 + 5
+	above := allowance(b.label.cost)/5*5 + 5
 	l := g.post(b, g.freight(b, 0).invoice, "weight", max(above, g.cents(5, 2*above)))
 	g.maybeCredit(l, l.net)
 }
@@ -91,13 +109,14 @@ func (g *generator) largeCorrection(b *balance) {
 func (g *generator) laterCharge(b *balance) {
 	kind := []string{"address_correction", "chargeback", "unknown"}[g.laterCharges%3]
 	g.laterCharges++
-	l := g.post(b, g.later(g.freight(b, 0)), kind, g.cents(50, 2500))
+	l := g.post(b, g.later(g.freight(b, 0)), kind, g.excess(b))
 	g.maybeCredit(l, l.net)
 }
 
 // twoWrongCharges credits only the later charge, which the amount identifies.
 func (g *generator) twoWrongCharges(b *balance) {
-	l := g.post(b, g.later(g.freight(b, g.cents(20, 300))), "chargeback", g.cents(305, 2500))
+	extra := g.excess(b)
+	l := g.post(b, g.later(g.freight(b, extra)), "chargeback", extra+g.cents(5, 2200))
 	g.credit(l, l, l.net)
 }
 
@@ -136,8 +155,8 @@ func (g *generator) piecesApart(b *balance) {
 		again.piece = repeated.piece
 		g.maybeCredit(again, again.net)
 	case 2:
-		extra := g.cents(20, 300)
-		b.label.cost -= extra
+		extra := g.excess(b)
+		last.net, last.tax = last.net+extra, last.tax+last.tax*extra/last.net
 		g.maybeCredit(last, extra)
 	}
 }

@@ -4,12 +4,11 @@ import "slices"
 
 // The default rules, in cents and days.
 const (
-	feeLimit  = 250_00
-	dutyLimit = 1000_00
-	graceDays = 14
+	feeLimit   = 250_00
+	dutyLimit  = 1000_00
+	graceDays  = 14
+	refundDays = 35
 )
-
-func correctionLimit(cost int64) int64 { return min(max(cost/4, 5_00), 50_00) }
 
 func isDuty(kind string) bool { return kind == "duty" || kind == "brokerage" }
 
@@ -53,6 +52,7 @@ type truth struct {
 	faults   []*fault
 	awaited  []*fault // charges for void labels whose refunds are not overdue
 	settled  []*fault // charges that the clerk's credits have helped to settle in full
+	routine  []*fault // excesses that the allowance approves
 	accrued  []accrual
 	invoices []*owed
 
@@ -72,16 +72,23 @@ func (w *world) truth(asOf day) *truth {
 	for _, b := range w.balances {
 		lines := slices.DeleteFunc(slices.Clone(b.lines), func(l *line) bool { return !l.invoice.counts(asOf) })
 		t.lines = append(t.lines, lines...)
-		faults := faultsOf(lines, asOf)
+		faults := t.approveRoutine(faultsOf(lines, asOf), stored)
 		t.applyCredits(faults, lines, stored)
-		t.add(faults)
+		t.add(t.approveRoutine(faults, stored)) // A credit may have brought an excess within the allowance.
 		if l := b.label; l != nil && l.bought.by(asOf) && !l.voided.by(asOf) {
 			billed := firstFreights(lines)
 			// A write-off no longer applies if more is unbilled now, as after the withdrawal of a piece's invoice.
 			unbilled := l.cost - sumNet(billed)
-			if len(billed) < max(l.pieces, 1) && (!l.writtenOff.by(asOf) || unbilled > l.writtenOffCents) {
+			if unbilled > 0 && len(billed) < max(l.pieces, 1) && (!l.writtenOff.by(asOf) || unbilled > l.writtenOffCents) {
 				t.accrued = append(t.accrued, accrual{b, unbilled})
 			}
+		}
+	}
+	for _, b := range w.invoices {
+		if b.counts(asOf) && b.differences != nil {
+			faults := []*fault{t.smallDifferences(b)}
+			t.applyCredits(faults, nil, stored)
+			t.add(faults)
 		}
 	}
 	for _, b := range w.invoices {
@@ -150,7 +157,7 @@ func faultsOf(lines []*line, asOf day) (faults []*fault) {
 			continue
 		}
 		if reason, net := judge(l, lines, asOf); net > 0 {
-			awaited := reason == "void not credited" && asOf < l.balance.label.voided+graceDays
+			awaited := reason == "void not credited" && asOf < l.balance.label.voided+refundDays
 			faults = append(faults, &fault{claim: claim{l, reason}, net: net, tax: l.tax * net / l.net, awaited: awaited})
 		}
 	}
@@ -187,7 +194,7 @@ func judge(l *line, lines []*line, asOf day) (reason string, net int64) {
 	case isDuty(l.kind):
 		return "repeated duty", l.net
 	case l.kind == "weight":
-		return "large correction", over(l.net, correctionLimit(b.label.cost))
+		return "correction", l.net
 	default:
 		return "later " + l.kind, l.net
 	}

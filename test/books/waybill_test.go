@@ -82,6 +82,38 @@ func install(t *testing.T) *waybill {
 	return w
 }
 
+// installWithDefaults returns an installation without a rules file. Its reconcile.yaml ends with the given settings.
+func installWithDefaults(t *testing.T, more string) *waybill {
+	t.Helper()
+	w := install(t)
+	w.write("reconcile.yaml", "out: reports\nsources: [{folder: invoices}]\n"+more)
+	return w
+}
+
+// nightly runs a night that may report findings, but no problem with its input.
+func (w *waybill) nightly(asOf day, flags ...string) {
+	w.t.Helper()
+	status, stdout, stderr := w.try(append([]string{"nightly", "--config", w.path("reconcile.yaml"), "--as-of", asOf.String()}, flags...)...)
+	require.Contains(w.t, []int{0, 1}, status, "waybill reconcile %s\n%s%s", w.lastCommand, stdout, stderr)
+}
+
+// claims returns the rows of all dispute files of a night.
+func (w *waybill) claims(asOf day) (rows []row) {
+	w.t.Helper()
+	files, err := filepath.Glob(w.path("reports", asOf.String(), "*", "disputes-*.csv"))
+	require.NoError(w.t, err)
+	for _, file := range files {
+		rows = append(rows, parseTable(w.t, testfile.Read(w.t, file), ',')...)
+	}
+	return rows
+}
+
+// toReview returns the findings that need a decision.
+func (w *waybill) toReview() []row {
+	w.t.Helper()
+	return only(w.list("findings", "list"), func(r row) bool { return r["severity"] != "info" })
+}
+
 func (w *waybill) path(names ...string) string { return filepath.Join(w.dir, filepath.Join(names...)) }
 
 func (w *waybill) write(name, content string) {
@@ -106,10 +138,11 @@ func (w *waybill) reconcile(args ...string) (stdout, stderr string) {
 func (w *waybill) try(args ...string) (status int, stdout, stderr string) {
 	var out, errs bytes.Buffer
 	env := map[string]string{"DATABASE_URL": w.pool.Config().ConnString(), "USER": "clerk"}
+	began := time.Now()
 	status = reconcile.Run(w.t.Context(), args, func(name string) string { return env[name] }, &out, &errs)
 	w.lastCommand = strings.Join(args, " ")
 	if *trace {
-		w.t.Logf("%s\n%s", w.lastCommand, &errs)
+		w.t.Logf("%s (%d ms)\n%s", w.lastCommand, time.Since(began).Milliseconds(), &errs)
 	}
 	return status, out.String(), errs.String()
 }

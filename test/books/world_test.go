@@ -136,6 +136,9 @@ type bill struct {
 	imported  bool
 	withdrawn bool
 
+	// differences stands for the small overcharges on all of its parcels, or is nil. It is not printed.
+	differences *line
+
 	misstated    int64 // the stated total less the sum of the lines
 	acknowledged bool  // the clerk has accepted the misstated total
 }
