@@ -63,7 +63,15 @@ func testAllocations(t *testing.T, released string) {
 		return gjson.Get(s.get(s.url+"/v1/invoices").body, `invoices.#(invoice_no=="I1").hold_cents`).Int()
 	}
 	require.EqualValues(t, 450, withheld())
-	h.read(s, "/v1/credits", "/v1/credits/"+credit, "/v1/findings/"+finding)
+	h.read(s, "/v1/credits", "/v1/credits/"+credit)
+	// A finding's advice may be reworded, and its cause is a new field.
+	readFinding := func() response {
+		r := s.get(s.url + "/v1/findings/" + finding)
+		require.Equal(t, http.StatusOK, r.status)
+		r.body = regexp.MustCompile(`,"(advice|cause)":"[^"]*"`).ReplaceAllString(r.body, "")
+		return r
+	}
+	allocated := readFinding()
 	invoices := s.get(s.url + "/v1/invoices")
 	books := func() string { return s.finance("credits list --all", "invoices", "journal 2026-03 --preview") }
 	before := books()
@@ -73,6 +81,7 @@ func testAllocations(t *testing.T, released string) {
 
 	s.upgrade()
 	h.requireUnchanged(s)
+	require.Equal(t, allocated, readFinding())
 	warned, warnings := s.get(s.url+"/v1/invoices"), regexp.MustCompile(`,"warnings":\[.*?\]`)
 	require.Contains(t, warned.body, "up to 2.00 USD too low")
 	invoices.body, warned.body = warnings.ReplaceAllString(invoices.body, ""), warnings.ReplaceAllString(warned.body, "")

@@ -137,6 +137,10 @@ func testNightlyCheckpoint(t *testing.T, released string) {
 	before, findings := night()
 	require.Len(t, findings, 3)
 	require.NotEmpty(t, before.Get("Bought").Map())
+	// The default allowance approves a small overcharge that nobody has decided.
+	findings = s.query(`
+		SELECT concat_ws(' ', finding_id, kind, CASE WHEN kind = 'over_billed' AND difference_cents <= 500 THEN 'cleared' ELSE state END)
+		FROM findings ORDER BY 1`)
 
 	s.upgrade()
 	upgraded, upgradedFindings := night()
@@ -179,7 +183,7 @@ func testPaymentsAndClosedMonth(t *testing.T, released string) {
 	label := s.finish(simKind.order(1), http.StatusCreated)
 	s.stop()
 	s.query(`UPDATE labels SET bought_at = '2026-03-02T12:00:00Z' RETURNING ''`)
-	invoice := invoiceFor(t, "2026-03-09", label, 400)
+	invoice := invoiceFor(t, "2026-03-09", label, 1000)
 	reconcile := func(status int) {
 		s.run(status, "reconcile", "run", "--carrier=sim", "--as-of=2026-03-31", "--out", t.TempDir(), invoice)
 	}
@@ -197,7 +201,7 @@ func testPaymentsAndClosedMonth(t *testing.T, released string) {
 	s.run(0, "reconcile", "close", "2026-03", "--actor=ann")
 	before := books()
 	require.Regexp(t, `payment.*3\.00`, before[0])
-	require.Regexp(t, `hold.*4\.00`, before[0])
+	require.Regexp(t, `hold.*10\.00`, before[0])
 
 	s.switchTo(current)
 	require.Equal(t, before, books())
