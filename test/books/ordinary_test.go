@@ -3,7 +3,6 @@ package books
 import (
 	"testing"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 )
 
@@ -127,8 +126,8 @@ func TestOrdinaryInvoices(t *testing.T) {
 			t.Parallel()
 			w := c.install(t)
 			w.nightly(march + 31)
-			assert.Empty(t, w.claims(march+31))
-			assert.Empty(t, differences(c.withheld, w.invoiceColumn("held")), "withheld")
+			require.Empty(t, w.claims(march+31))
+			require.Empty(t, differences(c.withheld, w.invoiceColumn("held")), "withheld")
 			if c.command != nil {
 				w.reconcile(c.command...)
 			}
@@ -138,8 +137,8 @@ func TestOrdinaryInvoices(t *testing.T) {
 				findings = append(findings, f.key("tracking_no", "difference"))
 				w.reconcile("findings", "ack", f["finding_id"], "--why", "correct", "--actor", "clerk")
 			}
-			assert.ElementsMatch(t, c.findings, findings)
-			assert.Empty(t, differences(c.toPay, w.invoiceColumn("to_pay")), "to pay")
+			require.ElementsMatch(t, c.findings, findings)
+			require.Empty(t, differences(c.toPay, w.invoiceColumn("to_pay")), "to pay")
 
 			w.reconcile("close", "2026-02", "--actor", "clerk")
 			w.reconcile("close", "2026-03", "--actor", "clerk")

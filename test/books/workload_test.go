@@ -7,7 +7,6 @@ import (
 	"slices"
 	"testing"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"waybill/reconcile"
@@ -31,8 +30,8 @@ func TestWorkload(t *testing.T) {
 			for night := day(7); night <= quarterEnd; night += 7 {
 				w.playWeek(night)
 			}
-			w.checkEffort()
 			w.checkAccuracy()
+			w.checkEffort()
 			w.checkFullRun()
 		})
 	}
@@ -143,6 +142,7 @@ func (w *workload) checkEffort() {
 	const target = 5
 	var all []int
 	var total effort
+	var worst int
 	for _, b := range billers {
 		var findings, decisions, groups []int
 		for _, e := range w.weeks[b.name] {
@@ -155,15 +155,16 @@ func (w *workload) checkEffort() {
 		if b.name == easypost {
 			decisions = groups // A wallet has no weekly invoice, so its week is reviewed as one.
 		}
-		assert.LessOrEqual(w.t, median(decisions), target, "%s: median decisions per week", b.name)
+		worst = max(worst, median(decisions))
 	}
 	w.t.Logf("%d decisions, with a median of %d and at most %d a week; %d mix errors with legitimate charges",
 		total.decisions, median(all), slices.Max(all), total.exceptions)
 	rate := 1000 * float64(total.findings) / float64(len(w.purchases))
 	w.t.Logf("%.1f findings per 1,000 labels: %v", rate, w.causes)
 	// Grouping alone would meet the target for decisions, even if every routine difference were a finding.
-	assert.Less(w.t, rate, 60.0, "findings per 1,000 labels")
-	assert.LessOrEqual(w.t, median(all), target, "median decisions per week")
+	require.Less(w.t, rate, 60.0, "findings per 1,000 labels")
+	require.LessOrEqual(w.t, median(all), target, "median decisions per week")
+	require.LessOrEqual(w.t, worst, target, "the highest median of a single carrier")
 }
 
 func median(counts []int) int { return slices.Sorted(slices.Values(counts))[len(counts)/2] }
@@ -179,9 +180,9 @@ func (w *workload) checkAccuracy() {
 	w.t.Logf("%d of %d unasked claims are for legitimate charges", len(falseClaims), len(w.unasked))
 	w.t.Logf("%d missed, of %d planted errors and %d outside parcels", len(missed), len(w.planted)+len(w.widespread), len(w.outside))
 	w.t.Logf("%d false small_differences findings: %q", len(w.falseAlarms), w.falseAlarms)
-	assert.NotEmpty(w.t, w.unasked, "provable errors are claimed unasked")
-	assert.Empty(w.t, falseClaims, "legitimate charges claimed unasked")
-	assert.Empty(w.t, missed, "missed errors")
+	require.NotEmpty(w.t, w.unasked, "provable errors are claimed unasked")
+	require.Empty(w.t, falseClaims, "legitimate charges claimed unasked")
+	require.Empty(w.t, missed, "missed errors")
 }
 
 func (w *workload) missedParcels() (missed []string) {

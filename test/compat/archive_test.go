@@ -48,7 +48,7 @@ func testArchive(t *testing.T, released string) {
 
 	// A late charge still finds its label.
 	today := time.Now().UTC().Format(time.DateOnly)
-	s.run(1, "reconcile", "run", "--carrier=sim", "--as-of", today, "--out", t.TempDir(), invoiceFor(t, today, h.replays[bought], 1000))
+	s.run(1, "reconcile", "run", "--carrier=sim", "--as-of", today, "--out", t.TempDir(), invoiceFor(t, today, h.replays[bought]))
 	require.Equal(t, []string{h.replays[bought].field("label_id")}, s.query(`SELECT label_id::text FROM findings`))
 
 	h.replays[simKind.order(4)] = s.finish(simKind.order(4), http.StatusCreated)

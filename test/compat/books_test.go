@@ -23,7 +23,7 @@ func newMarchBooks(t *testing.T, released string) *stack {
 	s.restart(released)
 	label := s.finish(simKind.order(1), http.StatusCreated)
 	s.query(`UPDATE labels SET bought_at = '2026-03-02T12:00:00Z' RETURNING ''`)
-	s.reconcileMarch(invoiceFor(t, "2026-03-09", label, 1000))
+	s.reconcileMarch(invoiceFor(t, "2026-03-09", label))
 	return s
 }
 

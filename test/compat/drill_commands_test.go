@@ -45,7 +45,7 @@ func (h hosted) one(sql string) string {
 // keepBooks reconciles an invoice that overcharges a label, pays it, and closes March 2026.
 func (h hosted) keepBooks(label response) {
 	h.query(`UPDATE labels SET bought_at = '2026-03-02T12:00:00Z' RETURNING ''`)
-	invoice, out := invoiceFor(h.t, "2026-03-09", label, 1000), h.t.TempDir()
+	invoice, out := invoiceFor(h.t, "2026-03-09", label), h.t.TempDir()
 	run := "reconcile run --carrier=sim --as-of=2026-03-31 --out=" + out
 	nightly := testfile.Temp(h.t, "nightly.yaml", fmt.Sprintf("out: %s\nsources:\n- folder: %s\n", out, filepath.Dir(invoice)))
 	h.waybill(1, run+" --no-store "+invoice, run+" --settle "+invoice, run+" --allow-empty", "reconcile nightly --as-of=2026-03-31 --config="+nightly)

@@ -165,11 +165,11 @@ func testNightlyCheckpoint(t *testing.T, released string) {
 	require.Equal(t, findings, fullFindings)
 }
 
-// invoiceFor writes an invoice that bills a label's price plus a surcharge, in cents.
-func invoiceFor(t *testing.T, date string, label response, surcharge int64) string {
+// invoiceFor writes an invoice that bills a label's price plus 10.00, which exceeds the default allowance.
+func invoiceFor(t *testing.T, date string, label response) string {
 	t.Helper()
 	const number = "I1"
-	amount := float64(gjson.Get(label.body, "cost_cents").Int()+surcharge) / 100
+	amount := float64(gjson.Get(label.body, "cost_cents").Int()+10_00) / 100
 	return testfile.Temp(t, number+".csv", fmt.Sprintf(
 		invoiceHeader+"%s,%s,sim,SIM-1,USD,1,freight,%s,%.2[4]f,%.2[4]f\n",
 		number, date, label.field("tracking_no"), amount))
@@ -183,7 +183,7 @@ func testPaymentsAndClosedMonth(t *testing.T, released string) {
 	label := s.finish(simKind.order(1), http.StatusCreated)
 	s.stop()
 	s.query(`UPDATE labels SET bought_at = '2026-03-02T12:00:00Z' RETURNING ''`)
-	invoice := invoiceFor(t, "2026-03-09", label, 1000)
+	invoice := invoiceFor(t, "2026-03-09", label)
 	reconcile := func(status int) {
 		s.run(status, "reconcile", "run", "--carrier=sim", "--as-of=2026-03-31", "--out", t.TempDir(), invoice)
 	}
