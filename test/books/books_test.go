@@ -42,6 +42,7 @@ type play struct {
 	closed   []closedMonth
 	reopened []closedMonth // the closes that were undone
 	turns    map[string]int
+	outgrown bool // an amount has exceeded its decision
 }
 
 func newPlay(t *testing.T, seed uint64, seen *events) *play {

@@ -196,6 +196,7 @@ func (p *play) reviewDecisions(t *truth) {
 		current[d] = true
 		p.seen.addIf(d.cleared && f.action() != "", "decision survives clearing")
 		p.seen.addIf(f.action() == "", "amount exceeds decision")
+		p.outgrown = p.outgrown || f.action() == ""
 	}
 	for _, b := range p.balances {
 		for _, l := range b.lines {
@@ -225,13 +226,24 @@ func (l *line) affectsDecision() bool {
 	return slices.ContainsFunc(l.balance.lines, func(other *line) bool { return len(other.decided) > 0 })
 }
 
+// supportsDecision reports whether a decided amount would grow without the credits in a file.
+func (p *play) supportsDecision(b *bill) bool {
+	t := p.truth(p.today)
+	return slices.ContainsFunc(t.settlements, func(s settlement) bool {
+		f := t.find(s.claim)
+		return s.credit != nil && s.credit.invoice == b && f != nil && f.action() != "" && f.net+s.net > f.line.decided[f.reason].amount
+	})
+}
+
 // withdrawAndRestore withdraws wrong files, and at times a right one, which it later restores. The files stay in the folder.
 func (p *play) withdrawAndRestore() {
 	// A file that has a decision shows whether the decision survives.
 	var mistake *bill
 	for _, i := range p.rng.Perm(len(p.invoices)) {
 		if b := p.invoices[i]; slices.ContainsFunc(b.lines, (*line).affectsDecision) && b.counts(p.today) && !b.account.prepaid && !p.isPaid(b) {
-			mistake = b
+			if mistake = b; !p.outgrown && p.supportsDecision(b) {
+				break
+			}
 		}
 	}
 	for _, b := range p.invoices {
