@@ -133,7 +133,7 @@ func (p *play) chooseAction(f *fault) string {
 func (p *play) decide(f *fault, action string) {
 	p.seen.add(action)
 	if action != "reopen" {
-		f.line.decided[f.reason] = &decision{action: action, amount: f.net, on: p.today, claimed: action == "dispute" || f.action() == "dispute"}
+		f.line.decided[f.reason] = &decision{action: action, amount: f.net, on: p.today}
 		return
 	}
 	delete(f.line.decided, f.reason)
@@ -156,7 +156,7 @@ func (p *play) disputeLostParcels() {
 			args = append(args, "--amount", decimal(l.disputed))
 		}
 		p.reconcile(args...)
-		l.decided["disputed charge"] = &decision{action: "dispute", amount: l.disputed, on: p.today, claimed: true}
+		l.decided["disputed charge"] = &decision{action: "dispute", amount: l.disputed, on: p.today}
 		p.afterStep()
 	}
 }
@@ -181,9 +181,7 @@ func (p *play) acceptTotals(t *truth, findings []row) {
 // credited in full loses its decision, and keeps only its dispute.
 func (p *play) reviewDecisions(t *truth) {
 	for _, f := range t.settled {
-		if d := f.line.decided[f.reason]; d != nil && d.claimed {
-			d.action = "dispute"
-		} else {
+		if d := f.line.decided[f.reason]; d != nil && d.action != "dispute" {
 			delete(f.line.decided, f.reason)
 		}
 	}

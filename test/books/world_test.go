@@ -122,7 +122,6 @@ type decision struct {
 	action  string
 	on      day
 	amount  int64 // held at the time, with tax
-	claimed bool  // the finding was disputed, now or before a write-off
 	cleared bool  // the finding has cleared since
 }
 
