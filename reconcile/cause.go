@@ -104,21 +104,43 @@ func causeOfLine(c *Charge) Cause {
 	}
 }
 
-// causeInPrice returns the likely cause of a price that exceeds its quote, and the line that shows it. A quote has no
-// breakdown, so the cause is the largest surcharge that makes up at least half of the excess and fits into it. Fuel on that
-// surcharge usually makes up the rest.
-func causeInPrice(price []*Charge, excess int64) (Cause, *Charge) {
+// causeShare is the part of an excess that one cause explains, and the line that shows it.
+type causeShare struct {
+	cause Cause
+	cents int64
+	line  *Charge
+}
+
+// causesInPrice divides the excess of a price among its likely causes, largest first. A quote has no breakdown, so a surcharge
+// counts as new if it fits into the excess and makes up at least half of it. The same test then applies to the rest. Whatever no
+// surcharge explains is a change of the fuel rate if it is small, and otherwise a higher base rate.
+func causesInPrice(price []*Charge, excess int64) []causeShare {
 	fuel := filter(price, func(c *Charge) bool { return c.Kind == invoice.Fuel })
-	fitting := filter(without(price, fuel...), func(c *Charge) bool {
-		return c.Kind != invoice.Freight && c.Amount.Cents <= excess && 2*c.Amount.Cents >= excess
-	})
-	switch {
-	case len(fitting) > 0:
-		return causeOfLine(largest(fitting)), largest(fitting)
-	case len(fuel) > 0 && excess <= sum(fuel).Cents/fuelDrift:
-		return CauseFuel, largest(fuel)
+	others := without(price, fuel...)
+	// Carriers levy fuel on some surcharges only.
+	shares, rest := newSurcharges(others, excess, 0)
+	if rest > 0 {
+		shares, rest = newSurcharges(others, excess, sum(fuel).Cents)
 	}
-	return CauseRate, largest(price)
+	switch {
+	case rest > max(sum(fuel).Cents/fuelDrift, 0):
+		return append(shares, causeShare{CauseRate, rest, largest(price)})
+	case len(shares) == 0:
+		return []causeShare{{CauseFuel, rest, largest(fuel)}}
+	}
+	shares[0].cents += rest
+	return shares
+}
+
+// newSurcharges returns the surcharges that explain an excess, each with its part of the fuel, and what they leave unexplained.
+func newSurcharges(lines []*Charge, excess, fuel int64) (shares []causeShare, rest int64) {
+	for _, c := range slices.SortedStableFunc(slices.Values(lines), func(x, y *Charge) int { return cmp.Compare(y.Amount.Cents, x.Amount.Cents) }) {
+		cents := min(c.Amount.Cents+max(prorate(fuel, c.Amount.Cents, sum(lines).Cents), 0), excess)
+		if c.Kind != invoice.Freight && cents > 0 && c.Amount.Cents <= excess && 2*cents >= excess {
+			shares, excess = append(shares, causeShare{causeOfLine(c), cents, c}), excess-cents
+		}
+	}
+	return shares, excess
 }
 
 // fuelDrift says that a weekly change of the fuel rate explains at most a tenth of the fuel surcharge.

@@ -29,23 +29,40 @@ func (a *audit) listDifferences() {
 		cause Cause
 		line  *Charge
 	}
-	differing := filter(a.postings, func(p *posting) bool { return p.excess != 0 && classOf(p.lines[0].Line) != classCustoms })
-	for _, same := range groupBy(differing, func(p *posting) key {
-		k := key{InvoiceKey: p.lines[0].invoiceKey(), label: p.label, cause: p.cause}
-		if p.label == nil {
-			k.line = p.lines[0]
+	index := make(map[key]int)
+	for _, p := range filter(a.postings, func(p *posting) bool { return p.excess != 0 && classOf(p.lines[0].Line) != classCustoms }) {
+		for _, d := range p.differences(a.creditRoutine(p)) {
+			k := key{InvoiceKey: d.Line.invoiceKey(), label: p.label, cause: d.Cause}
+			if p.label == nil {
+				k.line = d.Line
+			}
+			if at, seen := index[k]; seen {
+				total := &a.Differences[at]
+				total.Cents, total.Routine, total.Credited, total.Tax = total.Cents+d.Cents, total.Routine+d.Routine, total.Credited+d.Credited, total.Tax+d.Tax
+			} else {
+				index[k], a.Differences = len(a.Differences), append(a.Differences, d)
+			}
 		}
-		return k
-	}) {
-		first := same[0]
-		d := Difference{Line: first.lines[0], Cause: cmp.Or(first.cause, CauseCredit), Quoted: first.quote.Cents, Late: first.late}
-		for _, p := range same {
-			credited := a.creditRoutine(p)
-			d.Cents, d.Routine, d.Credited = d.Cents+p.excess, d.Routine+p.routine, d.Credited+credited
-			d.Tax += max(prorate(p.tax.cents, p.routine-credited, p.amount), 0)
-		}
-		a.Differences = append(a.Differences, d)
 	}
+}
+
+// differences divides an approved excess among its causes, so that one cause cannot hide another. The credited amount goes to
+// the share that equals it, or else to the smallest shares first. A withheld excess has the one cause of its finding.
+func (p *posting) differences(credited int64) (all []Difference) {
+	shares := slices.Clone(p.shares)
+	if len(shares) == 0 || p.routine != p.excess {
+		shares = []causeShare{{cause: cmp.Or(p.cause, CauseCredit), cents: p.excess}}
+	}
+	slices.SortStableFunc(shares, func(x, y causeShare) int {
+		return cmp.Or(trueFirst(x.cents == credited, y.cents == credited), cmp.Compare(x.cents, y.cents))
+	})
+	for _, s := range shares {
+		d := Difference{Line: p.lines[0], Cause: s.cause, Cents: s.cents, Routine: max(min(p.routine, s.cents), 0), Quoted: p.quote.Cents, Late: p.late}
+		d.Credited = min(credited, d.Routine)
+		d.Tax = max(prorate(p.tax.cents, d.Routine-d.Credited, p.amount), 0)
+		all, credited = append(all, d), credited-d.Credited
+	}
+	return all
 }
 
 // creditRoutine returns how much of a routine difference the label's spare credits give back. This is how credits for single

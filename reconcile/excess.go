@@ -138,7 +138,10 @@ func (r Rules) applyTolerances(p *posting) (rest int64, exceeded bool) {
 		return 0, !r.tolerates(Price, p.excess, p.quote)
 	default:
 		// A tolerance for a kind of surcharge also applies if the carrier prints that surcharge in the price.
-		byKind[invoice.Kind(p.cause)] = p.excess
+		rest = min(p.excess, 0)
+		for _, s := range p.shares {
+			byKind[invoice.Kind(s.cause)] += s.cents
+		}
 	}
 	for kind, cents := range byKind {
 		if _, set := r.Tolerances[kind]; !set || p.inOtherCurrency() {

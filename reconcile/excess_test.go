@@ -76,14 +76,26 @@ func TestAParcelHasOneAllowance(t *testing.T) {
 
 func TestCauseOfAHigherPrice(t *testing.T) {
 	t.Parallel()
-	for text, want := range map[string]reconcile.Cause{
-		"freight 10, residential 3.05, fuel 2.61":  reconcile.CauseResidential,
-		"freight 10, fuel 2.03":                    reconcile.CauseFuel,
-		"freight 10.50, fuel 2.10":                 reconcile.CauseRate,
-		"freight 7.50, residential 3, fuel 2.10":   reconcile.CauseRate,
-		"freight 7, residential 3, fuel 2, area 2": reconcile.CauseArea,
+	for text, want := range map[string]string{
+		"freight 10, residential 3.05, fuel 2.61":            "residential 3.66",
+		"freight 10, residential 3.05, fuel 2.65":            "residential 3.70",
+		"freight 10, fuel 2.03":                              "fuel 0.03",
+		"freight 10.50, fuel 2.10":                           "base_rate 0.60",
+		"freight 7.50, residential 3, fuel 2.10":             "base_rate 0.60",
+		"freight 7, residential 3, fuel 2, area 2":           "area 2.00",
+		"freight 10.50, residential 3.05, fuel 2.71":         "base_rate 0.60, residential 3.66",
+		"freight 10, residential 3.05, area 0.65, fuel 2":    "area 0.65, residential 3.05",
+		"freight 10, residential 3.05, area 0.65, fuel 2.74": "area 0.78, residential 3.66",
+		"freight 13, area 1.40 | adjustment -1":              "base_rate 0.00, area 1.40",
+		"freight 13, area 1.40 | adjustment -1.40":           "area 0.00, base_rate 1.00",
 	} {
-		require.Equal(t, want, judgeParcel(t, tolerating(nil), 12_00, text).Differences[0].Cause, text)
+		var open []string
+		for _, d := range judgeParcel(t, tolerating(nil), 12_00, text).Differences {
+			if d.Routine > 0 {
+				open = append(open, fmt.Sprint(d.Cause, " ", usd(d.Routine-d.Credited).Decimal()))
+			}
+		}
+		require.Equal(t, want, strings.Join(open, ", "), text)
 	}
 }
 

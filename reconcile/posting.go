@@ -47,9 +47,10 @@ type posting struct {
 	// shrink as credits are applied.
 	open, openTax int64
 
-	// excess is the part of amount that was not quoted, and cause explains it.
+	// excess is the part of amount that was not quoted, and cause explains most of it. shares divides the excess of a price.
 	excess int64
 	cause  Cause
+	shares []causeShare
 	// judged is true if the excess counts towards the total of a parcel with this quote. late is true if another
 	// invoice has that parcel's freight.
 	judged, late bool

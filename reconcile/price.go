@@ -155,9 +155,11 @@ func (a *audit) postPrice(l *Label, price []*Charge, cost carrier.Money) *postin
 		return a.postExcess(l, price, Differs, differs(UnderBilled, Warning, BelowCost))
 	}
 	f := differs(OverBilled, Error, above)
-	cause, line := causeInPrice(price, f.Difference.Cents)
-	f.Cause, f.Text, f.LineNo = cause, line.Text, line.LineNo
-	return a.postExcess(l, price, Differs, f)
+	shares := causesInPrice(price, f.Difference.Cents)
+	f.Cause, f.Text, f.LineNo = shares[0].cause, shares[0].line.Text, shares[0].line.LineNo
+	p := a.postExcess(l, price, Differs, f)
+	p.shares = shares
+	return p
 }
 
 // billedOrRefunded is called after credits have been applied. A refund that is left over may cancel the price.

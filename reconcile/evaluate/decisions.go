@@ -76,6 +76,9 @@ func (e *evaluation) reviewBatch(ctx context.Context, ids []string) error {
 			}
 		case was.Decision == reconcile.CreditedBack && f.Outstanding() > 0:
 			err = cmp.Or(err, record.Uncredit(ctx, e.tx, was.Finding, Actor, "its credits do not settle it"))
+			if was.Decision = record.Uncredited(was.Finding); was.Decision == reconcile.Disputed {
+				err = cmp.Or(err, e.reviewDecision(ctx, f, was))
+			}
 		case was.Decision != "":
 			err = cmp.Or(err, e.reviewDecision(ctx, f, was))
 		}

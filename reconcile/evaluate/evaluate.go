@@ -57,6 +57,8 @@ type Outcome struct {
 	// Costs has the amounts billed, in minor units, if [Request.Books] is set. Credited divides
 	// the credits between invoices in the same way, and Recorded the credits that have no invoice line.
 	Costs, Credited, Recorded map[Cost]int64
+	// SharedWith names the other accounts whose invoices can bill this account's labels.
+	SharedWith []string
 
 	partners store.Partners
 }

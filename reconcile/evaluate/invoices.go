@@ -78,7 +78,7 @@ func (e *evaluation) resolve(ctx context.Context) (err error) {
 		e.resolved, err = resolver.Resolve(e.copies)
 	}
 	e.resolved.Findings = append(e.resolved.Findings, filedTwice...)
-	e.own = slices.DeleteFunc(slices.Clone(e.resolved.Versions), func(v *reconcile.Version) bool { return v.Carrier != e.Carrier })
+	e.listOwn()
 	return err
 }
 

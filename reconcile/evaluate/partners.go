@@ -38,6 +38,17 @@ func (e *evaluation) loadPartners(ctx context.Context, s *Session) (err error) {
 	return nil
 }
 
+// listOwn selects the account's own invoices, and names the partners that have the others.
+func (e *evaluation) listOwn() {
+	for _, v := range e.resolved.Versions {
+		if v.Carrier == e.Carrier {
+			e.own = append(e.own, v)
+		} else if !slices.Contains(e.SharedWith, v.Carrier) {
+			e.SharedWith = append(e.SharedWith, v.Carrier)
+		}
+	}
+}
+
 // rulesFor returns the rules for a group. Tolerances that the account of its label has set take precedence.
 func (e *evaluation) rulesFor(g reconcile.Group) reconcile.Rules {
 	rules := e.rules

@@ -3,6 +3,7 @@ package evaluate
 import (
 	"cmp"
 	"context"
+	"strings"
 
 	"waybill/reconcile/report"
 	"waybill/reconcile/store"
@@ -17,6 +18,14 @@ func (r Request) OpenReport(dir string) (*report.Report, error) {
 	return report.Open(dir, report.Parameters{
 		Carrier: r.Carrier, AsOf: r.AsOf, Since: r.Since, Zone: rules.Zone, GraceDays: rules.GraceDays, KeyTTL: r.KeyTTL.String(),
 	})
+}
+
+// SharingNote says where to find the account's other invoices, or is empty.
+func (o Outcome) SharingNote() string {
+	if len(o.SharedWith) == 0 {
+		return ""
+	}
+	return "Shared invoices and their findings are listed under " + strings.Join(o.SharedWith, ", ") + "."
 }
 
 // ExitFailed is the exit status of a run that did not finish.

@@ -102,7 +102,9 @@ func (t *tracker) withState(f reconcile.Finding, stored record.Stored) reconcile
 	case f.Settled:
 		f.State, f.DisputedOn = reconcile.CreditedBack, stored.DisputedOn
 	case stored.Decision == reconcile.CreditedBack && f.Outstanding() > 0: // Only an amount settles a charge.
-		f.State, f.DisputedOn = record.Uncredited(stored.Finding), stored.DisputedOn
+		if !outgrown {
+			f.State, f.DisputedOn = record.Uncredited(stored.Finding), stored.DisputedOn
+		}
 	case stored.Decision != "" && !outgrown && !slices.Contains(t.undecidable, f.ID):
 		f.State, f.DisputedOn = stored.Decision, stored.DisputedOn
 		if f.Kind != reconcile.NeverBilled || stored.WrittenOffOn <= t.asOf {

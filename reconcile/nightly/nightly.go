@@ -132,8 +132,9 @@ func (n Night) evaluate(ctx context.Context, name string, collected []collection
 			return err
 		}
 		defer func() { _ = out.Close() }()
-		if _, err = session.Publish(ctx, r, out); err == nil {
-			s.addCarrier(name, dir, out)
+		outcome, err := session.Publish(ctx, r, out)
+		if err == nil {
+			s.addCarrier(name, dir, out, outcome)
 		}
 		return err
 	})

@@ -79,11 +79,18 @@ func (s *Summary) addSource(c collection) {
 	s.Sources = append(s.Sources, summary)
 }
 
-func (s *Summary) addCarrier(name, dir string, out *report.Report) {
+func (s *Summary) addCarrier(name, dir string, out *report.Report, outcome evaluate.Outcome) {
+	lines := out.Headlines(maxListed)
+	if note := outcome.SharingNote(); note != "" {
+		lines = append(lines, note)
+	}
+	if outcome.LookBack {
+		lines = append(lines, "These results were not saved, because a later day has been reconciled. Run again without --as-of to save them.")
+	}
 	s.ExitStatus = max(s.ExitStatus, out.Result().ExitStatus())
 	s.Carriers = append(s.Carriers, CarrierSummary{
 		Name: name, ExitStatus: out.Result().ExitStatus(), ToReview: out.ToReview(), OpenCents: make(map[string]int64),
-		Report: filepath.Join(dir, report.PageName), findings: out.Headlines(maxListed),
+		Report: filepath.Join(dir, report.PageName), findings: lines,
 	})
 }
 

@@ -796,7 +796,7 @@ describe('console', () => {
     assert.match(await textOf(page.locator('#causes tbody')), /^ ?Residential address 615 615 for 2,250.90 USD .* weight or size 155 100 for 240.00 USD 1,054.00 USD/);
     await inspect('invoice-causes');
     const invoice = page.url();
-    await link('Questioned together').click();
+    await link('Reviewed as one finding').click();
     await inspect('finding-parcels');
     await open('findings?invoice=FX-WEEK');
     await button('Decide all').click();

@@ -23,11 +23,11 @@ func TestDecideByGroup(t *testing.T) {
 	require.Equal(t, map[string]int64{"USD": 4900}, b.summary(16).Carriers[0].Groups[0].Cents)
 
 	preview := b.command("findings", "groups", "--invoice=I1", "--group=billed_no_label")
-	require.Equal(t, "sim\tbilled_no_label\tbilled_no_label\t2 findings, 40.00 USD\n", preview.stdout)
 	_, digest, _ := strings.Cut(strings.TrimSpace(preview.stderr), "--digest ")
+	require.Equal(t, "sim\tbilled_no_label\tbilled_no_label\t2 findings, 40.00 USD\t"+digest+"\n", preview.stdout)
 	decide := []string{"findings", "decide", "write-off", "--group=billed_no_label", "--digest=" + digest, "--why=inbound"}
 	b.refuses(decide, "not those that were shown")
-	for _, want := range []string{"Updated 2 findings.\n", "Updated 0 findings.\n"} {
+	for _, want := range []string{"Applied write-off to 2 findings.\n", "Applied write-off to 0 findings.\n"} {
 		require.Equal(t, want, b.command(append(decide, "--invoice=I1")...).stderr)
 	}
 	require.Regexp(t, "^.*OUTSIDE3.*\n$", b.must("findings", "list", "--kind=billed_no_label"))

@@ -55,7 +55,8 @@ func TestWarehousesShareTheirInvoices(t *testing.T) {
 	b.nightly(config, 21)
 	require.Equal(t, 2, b.count("findings WHERE kind = 'never_billed' AND state = 'new'"))
 	b.fedexBill("F2", 13, 2, 3)
-	b.nightly(config, 22)
+	require.Contains(t, b.nightly(config, 22).stdout, "east: clean, 0 to review\n  Shared invoices and their findings are listed under west.")
+	require.Contains(t, b.nightly(config, 21).stdout, "These results were not saved")
 	require.Equal(t, []string{"west F2 14.00 12.00", "west F1 0.00 0.00"}, b.columns(b.must("invoices"), "carrier", "invoice_no", "held", "to_pay"),
 		"the invoices stay together, east's tolerance applies to its label, and another carrier's label does not match")
 	require.Equal(t, map[string]int64{"freight": 3600, "accrued": -1200, "held": 1400, "payable": -2600, "cash": -1200}, b.marchLedger())

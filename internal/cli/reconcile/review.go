@@ -19,10 +19,10 @@ func (c *groupsCommand) Run(p *command.Process, x *exit) error {
 		if err != nil {
 			return err
 		}
-		printRow(p.Stderr, "carrier", "group", "cause", "total")
+		printRow(p.Stderr, "carrier", "group", "cause", "total", "group_digest")
 		for _, g := range review.Groups {
 			for _, cause := range g.Causes {
-				printRow(p.Stdout, g.Carrier, g.Group, cause.Cause, cause.Summary())
+				printRow(p.Stdout, g.Carrier, g.Group, cause.Cause, cause.Summary(), g.Digest)
 			}
 		}
 		fmt.Fprintf(p.Stderr, "Total: %s.\n", review.Summary())
@@ -50,7 +50,7 @@ func (c *decideAllCommand) Run(p *command.Process, x *exit) error {
 			Actor: c.Actor.name(), Why: c.Why,
 		})
 		if err == nil {
-			fmt.Fprintf(p.Stderr, "Updated %s.\n", audit.Count(int64(changed), "finding"))
+			fmt.Fprintf(p.Stderr, "Applied %s to %s.\n", c.Action, audit.Count(int64(changed), "finding"))
 		}
 		return err
 	}))

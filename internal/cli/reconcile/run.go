@@ -44,6 +44,9 @@ func (c *runCommand) run(process *command.Process, k *kong.Context, x *exit) err
 		x.status = out.Result().ExitStatus()
 		err := out.Print(process.Stdout)
 		printWarnings(process.Stderr, warnings)
+		if note := outcome.SharingNote(); note != "" {
+			fmt.Fprintln(process.Stdout, note)
+		}
 		switch {
 		case run.Mode == evaluate.Isolated:
 			fmt.Fprintln(process.Stdout, "Nothing was stored (--no-store).")

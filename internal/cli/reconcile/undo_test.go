@@ -95,3 +95,18 @@ func TestDecisionReturnsWithItsCredit(t *testing.T) {
 		require.Contains(t, b.owed(), want)
 	}
 }
+
+func TestADisputeThatReturnsWithMoreAtStakeNeedsReview(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.buy(label{n: 1, cents: 1000})
+	config := b.nightlyConfig("")
+	b.bill("I1", "2026-03-09", "freight 1 40.00")
+	b.bill("C1", "2026-03-10", "adjustment 1 -20.00")
+	b.nightly(config, 11)
+	id := b.findingID("over_billed")
+	b.decide("dispute", id)
+	b.must("credits", "record", id, "--date=2026-03-11", "--reference=portal")
+	b.must("files", "withdraw", "C1.csv", "--why=a draft")
+	require.Equal(t, 1, b.count("findings WHERE state = 'open' AND hold_cents = 2000"))
+}

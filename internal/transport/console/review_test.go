@@ -48,7 +48,7 @@ func TestSmallDifferences(t *testing.T) {
 		v.bought(fmt.Sprint(n), tracking)
 		lines = append(lines, line{"freight", tracking, 645}, line{"accessorial", tracking, 50})
 	}
-	page := v.sees(v.bill("A1", today(), "USD", lines...), "Surcharge: "+markup+" 6 Questioned together 3.00 USD")
+	page := v.sees(v.bill("A1", today(), "USD", lines...), "Surcharge: "+markup+" 6 Reviewed as one finding 3.00 USD")
 	require.NotContains(t, page.body, markup)
 	finding := v.decide(reconcile.SmallDifferences, store.Dispute)
 	v.sees(finding, "Parcels 6", "TRACK2 Surcharge: "+markup+" 6.45 USD 0.50 USD")
