@@ -35,7 +35,8 @@ func TestArrivalOrderDoesNotMatter(t *testing.T) {
 		t.Run(fmt.Sprint("Seed", seed), func(t *testing.T) {
 			t.Parallel()
 			chance := rand.New(rand.NewPCG(seed, 22))
-			b := withSampleLabels(t)
+			b := setup(t)
+			b.exec(sample(t, "labels.sql"))
 			files := arrivingFiles(b, chance)
 			config := b.nightlyConfig("skip: [ups, dhl, fedex, shipengine]")
 			const nights = 5
