@@ -11,8 +11,8 @@ type packingRate struct {
 	perSecond float64
 	target    addedTarget
 
-	// These are multiples of --duration. The lowest rate needs longest to collect its samples. At 50 per second, a new
-	// account needs about 35 seconds until its purchases go without permits, as they do from then on.
+	// These are multiples of --duration. The lowest rate needs longest to collect its samples. At 50 per second, the
+	// warm-up is long enough for a new account's slow start to end, also in the previous release.
 	warmUp, measured int
 }
 

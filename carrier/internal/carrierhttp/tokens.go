@@ -78,8 +78,13 @@ func (t *Tokens) Token(ctx context.Context) (string, error) { return t.token(ctx
 func (t *Tokens) Cached() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	r := t.refusals[purchaseAPI]
-	return t.current.Valid() && (r == nil || r.token != t.current.AccessToken)
+	return t.current.Valid() && !t.refusedLocked(purchaseAPI)
+}
+
+// refusedLocked reports whether api has refused the current token.
+func (t *Tokens) refusedLocked(api string) bool {
+	r := t.refusals[api]
+	return r != nil && r.token == t.current.AccessToken
 }
 
 func (t *Tokens) token(ctx context.Context, api string) (string, error) {
@@ -97,7 +102,7 @@ func (t *Tokens) token(ctx context.Context, api string) (string, error) {
 // cachedLocked returns the token or the error to use instead of a fetch. With neither, a fetch is due.
 func (t *Tokens) cachedLocked(api string) (string, error) {
 	r, valid := t.refusals[api], t.current.Valid()
-	if valid && (r == nil || r.token != t.current.AccessToken) {
+	if valid && !t.refusedLocked(api) {
 		return t.current.AccessToken, nil
 	}
 	t.client.rereadSecret()
