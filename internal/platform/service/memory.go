@@ -20,7 +20,7 @@ const (
 
 	// growth is how far a smaller heap may grow between two collections. Each collection scans the stacks of all calls in
 	// flight, and each label allocates several copies of its document.
-	growth = 96 << 20
+	growth = 64 << 20
 
 	// maxPercent keeps an idle process small. It also limits the overshoot if the heap swells before the next adjustment.
 	maxPercent = 200
