@@ -5,8 +5,8 @@
 # To use other base images, pass --build-arg GO_IMAGE=NAME or --build-arg BASE_IMAGE=NAME.
 ARG GO_IMAGE=golang:1.27.3
 ARG BASE_IMAGE=scratch
-# The version that the programs report.
-ARG VERSION=unknown
+# The programs report the release's number, unless VERSION gives another.
+ARG VERSION=
 
 FROM ${GO_IMAGE} AS build
 ENV CGO_ENABLED=0 GOTOOLCHAIN=local
@@ -16,7 +16,7 @@ COPY go.mod go.sum ./
 RUN go mod download
 COPY . .
 ARG VERSION
-RUN go build -trimpath -buildvcs=false -ldflags "-s -w -X waybill/internal/platform/command.Version=${VERSION}" -o /out/usr/local/bin/ \
+RUN go build -trimpath -buildvcs=false -ldflags "-s -w -X waybill/internal/platform/command.buildVersion=${VERSION}" -o /out/usr/local/bin/ \
         ./cmd/waybill ./cmd/api ./cmd/worker ./cmd/reconcile ./cmd/carriersim
 # The scratch image has no CA certificates. Waybill needs them for TLS connections to carriers and databases.
 RUN mkdir -p /out/etc/ssl/certs && cp /etc/ssl/certs/ca-certificates.crt /out/etc/ssl/certs/

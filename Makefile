@@ -5,8 +5,8 @@ export GOTOOLCHAIN := go1.27.3
 export CGO_ENABLED := 0
 export GOFLAGS := $(sort $(GOFLAGS) -trimpath)
 
-VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo unknown)
-GOBUILD := go build -ldflags "-s -w -X waybill/internal/platform/command.Version=$(VERSION)"
+VERSION := $(shell cat internal/platform/command/VERSION)
+GOBUILD := go build -ldflags "-s -w -X waybill/internal/platform/command.buildVersion=$(VERSION)"
 
 # Batch scheduling on Linux saves about 20% when many processes share few cores.
 BATCH := $(shell chrt --batch 0 true 2>/dev/null && echo chrt --batch 0)
@@ -33,7 +33,9 @@ GOTEST = $(TEST_RUNNER) -- $(GOTEST_FLAGS)
 help: ## Show this list
 	@awk -F ':.*## ' '/^##@/ { print "\n" substr($$0, 5) } /^[a-z\/-]+:.*## / { printf "  %-16s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-demo: bin/waybill ## Buy labels through timeouts and crashes, and verify that each is charged once
+demo: ## Buy labels through timeouts and crashes, and verify that each is charged once
+	@echo "Building Waybill. The first build takes a few minutes."
+	@$(MAKE) --no-print-directory bin/waybill
 	@bin/waybill demo
 
 run: build ## Run the service with its state in run/ (SAMPLE=1 adds sample data)

@@ -52,7 +52,7 @@ services:
       args:
         GO_IMAGE: ${GO_IMAGE:-golang:1.27.3}
         BASE_IMAGE: ${BASE_IMAGE:-scratch}
-        VERSION: ${VERSION:-unknown}
+        VERSION: ${VERSION:-}
     pull_policy: missing
     command: [api, migrate]
     environment: *environment

@@ -1,4 +1,4 @@
-# The released commits, oldest first. Their programs, clients, configuration and data must keep working.
+# The commits of releases 0.1 to 0.4, oldest first. Their programs, clients, configuration and data must keep working.
 # Only the last one can run beside this build.
 RELEASES := d895741 65a87fb e30978c4 e7ae5a9f
 RELEASE_TREES := $(RELEASES:%=$(CACHE)/release-%)

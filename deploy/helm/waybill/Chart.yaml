@@ -2,5 +2,7 @@ apiVersion: v2
 name: waybill
 description: Buys each shipping label exactly once and reconciles carrier invoices.
 type: application
-version: 0.2.0
+# Helm needs the number here. A test compares it with internal/platform/command/VERSION.
+version: 0.5.0
+appVersion: 0.5.0
 kubeVersion: ">=1.30.0-0"

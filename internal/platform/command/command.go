@@ -15,9 +15,6 @@ import (
 	"waybill/internal/platform/settingsfile"
 )
 
-// Version is what --version prints; the build sets it.
-var Version = "unknown"
-
 // Exit statuses that all commands share.
 const (
 	OK    = 0

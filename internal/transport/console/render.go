@@ -16,6 +16,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"waybill/internal/platform/command"
 )
 
 //go:embed templates static
@@ -58,7 +60,7 @@ func (c *Console) render(r *request, page, title string, d data) error {
 		"User": r.user, "Role": r.role, "Operator": r.role.has(operator), "Finance": r.role.has(finance), "Admin": r.role.has(admin),
 		"Viewer": r.role.has(viewer), "Support": r.role.has(support),
 		"CSRF": derive("csrf", r.token), "Nonce": rand.Text(), "Carriers": c.accountIDs(),
-		"Today": r.today(), "Zone": r.now.Location().String(), "HelpTopic": helpTopics[section],
+		"Today": r.today(), "Zone": r.now.Location().String(), "HelpTopic": helpTopics[section], "Release": command.Version,
 	})
 	var body bytes.Buffer
 	if err := c.pages[page]().ExecuteTemplate(&body, "layout.html", d); err != nil {
