@@ -1,10 +1,11 @@
 # Prometheus alerts. Severity "page" needs action now, and "ticket" within a working day.
+# One outage pages once: an alert for a symptom stays quiet while another alert pages for its cause.
 groups:
   - name: labels
     rules:
       - alert: LabelLeftToPerson
         expr: max(waybill_intents_left_to_person) > 0
-        labels: {severity: page}
+        labels: {severity: ticket}
         annotations:
           runbook_url: docs/operators/runbook.md#an-intent-in-doubt
           summary: "{{ $value }} intents are in doubt and need manual review. Check with the carrier, then run: waybill intents settle"
@@ -17,8 +18,26 @@ groups:
           runbook_url: docs/operators/runbook.md#an-intent-in-doubt
           summary: "Intents have been in doubt for 30 minutes. Check that carrier lookups succeed."
       - alert: LabelsWaiting
-        expr: max(waybill_oldest_pending_seconds) > 120
+        # Ten minutes let a short outage end by itself. A wave that waits for an account which is selling is not a fault.
+        # The "absent" covers orders that wait for no account, as when all workers are outdated.
+        # After an outage that has paged under another name, the backlog gets ten minutes to clear.
+        expr: >-
+          max(waybill_oldest_pending_seconds) > 600
+          and on () (
+            max_over_time(waybill_account_waiting[3m]) > 0
+              unless on (carrier) rate(waybill_intents_ended_total{state="purchased"}[3m]) > 0
+              unless on (carrier) ALERTS{alertname=~"AccountOutOfFunds|AccountBadCredentials|AccountSpendLimit|OrdersRejected"}
+            or absent(max_over_time(waybill_account_waiting[3m]) > 0)
+          )
+          unless on () max_over_time(ALERTS{alertname=~"CommitsLost|RequestsRefused|ServiceDown", severity="page", alertstate="firing"}[10m])
+        for: 1m
         labels: {severity: page}
+        annotations:
+          runbook_url: docs/operators/runbook.md#orders-are-waiting
+          summary: "Orders have waited for {{ $value | humanizeDuration }} and are not being bought. For the cause, run: waybill accounts list"
+      - alert: LabelsWaiting
+        expr: max(waybill_oldest_pending_seconds) > 3600
+        labels: {severity: ticket}
         annotations:
           runbook_url: docs/operators/runbook.md#orders-are-waiting
           summary: "The oldest pending order is {{ $value | humanizeDuration }} old. GET /v1/intents?state=pending&callers=all shows the carrier and reason."
@@ -126,17 +145,25 @@ groups:
           summary: "The database may be a copy or may have lost commits, so all orders wait. Run waybill recovery status."
       - alert: ServiceDown
         # Most other alerts depend on gauges that only workers export.
-        expr: up{job=~"api|worker"} == 0 or absent(up{job="worker"}) or absent(up{job="api"})
+        expr: absent(up{job="api"} == 1) or absent(up{job="worker"} == 1)
         for: 1m
         labels: {severity: page}
         annotations:
           runbook_url: docs/operators/runbook.md#processes
-          summary: "{{ $labels.job }} {{ $labels.instance }} is down."
+          summary: "No API is running, or no worker is. Read the process's log, and run: waybill doctor"
+      - alert: ServiceDown
+        expr: up{job=~"api|worker"} == 0 and on (job) up{job=~"api|worker"} == 1
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#processes
+          summary: "{{ $labels.job }} {{ $labels.instance }} is down. The other instances are doing its work."
 
   - name: accounts
     rules:
       - alert: AccountOutOfFunds
         expr: max by (carrier) (waybill_account_state{state="out_of_funds"}) > 0
+        for: 1m
         labels: {severity: page}
         annotations:
           runbook_url: docs/operators/runbook.md#accounts
@@ -157,7 +184,7 @@ groups:
           summary: "The connector of account {{ $labels.carrier }} is down, or its declaration cannot be used. Run: waybill carriers check"
       - alert: AccountPaused
         expr: max by (carrier) (waybill_account_state{state="paused"}) > 0
-        labels: {severity: page}
+        labels: {severity: ticket}
         annotations:
           runbook_url: docs/operators/runbook.md#accounts
           summary: "Account {{ $labels.carrier }} is paused. For the cause, run: waybill accounts list"
@@ -170,7 +197,7 @@ groups:
       - alert: RemovedAccountHasWork
         expr: sum by (carrier) (max by (carrier, kind) (waybill_removed_account_work)) > 0
         for: 2m
-        labels: {severity: page}
+        labels: {severity: ticket}
         annotations:
           runbook_url: docs/operators/runbook.md#accounts
           summary: "No worker has account {{ $labels.carrier }}, but it has open work. For details, run: waybill accounts list"
@@ -192,6 +219,7 @@ groups:
         expr: >-
           sum by (carrier) (increase(waybill_intents_ended_total{state=~"rejected|failed", reason!="cancelled"}[10m])) > 10
           > 0.2 * sum by (carrier) (increase(waybill_intents_ended_total[10m]))
+          unless on (carrier) max_over_time(ALERTS{alertname=~"AccountOutOfFunds|AccountBadCredentials|AccountSpendLimit"}[10m])
         labels: {severity: page}
         annotations:
           runbook_url: docs/operators/runbook.md#orders-are-rejected
@@ -208,7 +236,7 @@ groups:
     rules:
       - alert: ManifestWaiting
         expr: max by (carrier) (waybill_oldest_pending_manifest_seconds) > 300
-        labels: {severity: page}
+        labels: {severity: ticket}
         annotations:
           runbook_url: docs/operators/runbook.md#manifests
           summary: "A {{ $labels.carrier }} manifest has been pending for over five minutes. A driver may be waiting."
@@ -249,8 +277,9 @@ groups:
   - name: load
     rules:
       - alert: RequestsRefused
-        expr: sum(rate(waybill_requests_total{code="503"}[5m])) > 0.01 * sum(rate(waybill_requests_total[5m]))
-        for: 2m
+        # "for" is longer than the range, so that a failover or a burst that has ended does not page.
+        expr: sum(rate(waybill_requests_total{code="503"}[2m])) > 0.01 * sum(rate(waybill_requests_total[2m]))
+        for: 4m
         labels: {severity: page}
         annotations:
           runbook_url: docs/operators/runbook.md#database-load
@@ -303,7 +332,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           runbook_url: docs/operators/runbook.md#processes
-          summary: "Carrier calls outlast their lease. Raise WAYBILL_LEASE."
+          summary: "Attempts outlast their lease. Look for a slow database, or raise the account's lease in carriers.yaml."
       - alert: WorkersDie
         expr: sum(increase(waybill_takeovers_total[10m])) > 10
         labels: {severity: ticket}

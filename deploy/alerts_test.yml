@@ -21,7 +21,7 @@ tests:
   - name: LabelsWaiting
     interval: 1m
     input_series:
-      - {series: 'waybill_oldest_pending_seconds', values: 0x10 121x90}
+      - {series: 'waybill_oldest_pending_seconds', values: 0x10 601x90}
     promql_expr_test:
       - {eval_time: 10m, expr: 'ALERTS{alertname="LabelsWaiting"}', exp_samples: []}
       - {eval_time: 90m, expr: 'count(ALERTS{alertname="LabelsWaiting", alertstate="firing"})', exp_samples: [{value: 1}]}

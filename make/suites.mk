@@ -54,7 +54,7 @@ test-browser: bin/waybill bin/dev ## Test the console and the API reference in h
 	bin/dev postgres -- node --test --test-reporter=spec --test-concurrency=1 test/browser/*.test.js
 
 test-deploy: build test-tools $(KUBERNETES) $(PROMETHEUS) ## Test the alerts, and the Helm chart on a real kube-apiserver
-	$(PROMETHEUS)/usr/bin/promtool test rules deploy/alerts_test.yml
+	$(PROMETHEUS)/usr/bin/promtool test rules deploy/alerts_test.yml deploy/alerts_outages_test.yml
 	PATH="$(CURDIR)/bin:$(KUBERNETES)/bin:$$PATH" $(GOTEST) -tags helm ./test/helm $(TESTFLAGS)
 
 test-install: $(GRPC_TOOLS) ## Install from a clone and the .deb, then run the demo and the manual's examples (Debian)
