@@ -24,7 +24,21 @@ func TestEveryAlertHasARunbookSectionAndATest(t *testing.T) {
 		name, _, _ := strings.Cut(rule, "\n")
 		_, link, _ := strings.Cut(rule, "runbook_url: docs/operators/runbook.md#")
 		anchor, _, _ := strings.Cut(link, "\n")
-		require.Contains(t, sections[anchor], "`"+name+"`")
+		require.Regexp(t, "`"+name+"`|\n### "+name+"\n", sections[anchor])
 		require.Contains(t, cases, `alertname="`+name+`", alertstate="firing"`)
+	}
+}
+
+func TestEveryPageHasASymptomACommandAndACheck(t *testing.T) {
+	t.Parallel()
+	runbook := testfile.Read(t, "operators/runbook.md")
+	for _, rule := range strings.Split(testfile.Read(t, "../deploy/alerts.yml"), "- alert: ")[1:] {
+		if !strings.Contains(rule, "{severity: page}") {
+			continue
+		}
+		name, _, _ := strings.Cut(rule, "\n")
+		_, section, _ := strings.Cut(runbook, "\n### "+name+"\n")
+		section, _, _ = strings.Cut(section, "\n#")
+		require.Regexp(t, "(?s)\\*\\*Symptom\\.\\*\\*.*```.*```.*\\*\\*It worked\\*\\*", section, name)
 	}
 }

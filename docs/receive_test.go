@@ -34,7 +34,7 @@ func receive(verifier *standardwebhooks.Webhook, apply func(id string, event []b
 // TestReceive: the page shows the function above, and it does what the page says.
 func TestReceive(t *testing.T) {
 	t.Parallel()
-	page := testfile.Read(t, "integrators/webhooks.md")
+	page := testfile.Read(t, "integrators/events.md")
 	source := testfile.Read(t, "receive_test.go")
 	_, shown, _ := strings.Cut(page, "```go\n")
 	shown, _, _ = strings.Cut(shown, "```")

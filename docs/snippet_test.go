@@ -24,14 +24,6 @@ func TestGoSnippet(t *testing.T) {
 	require.Contains(t, lines(t, "../client/client.go"), "\n"+snippet)
 }
 
-func TestGRPCSnippet(t *testing.T) {
-	t.Parallel()
-	_, example, _ := strings.Cut(lines(t, "integrators/grpc.md"), "```go\n")
-	example, _, found := strings.Cut(example, "```")
-	require.True(t, found)
-	require.Contains(t, lines(t, "../test/e2e/grpc_test.go"), example)
-}
-
 // The guide lists the codes that most callers meet. Package apidocs checks that /docs/errors explains all of them.
 func TestAPIGuideGivesEachCodeItsStatus(t *testing.T) {
 	t.Parallel()

@@ -70,7 +70,7 @@ func TestFirstMigrationRefusesASharedSchema(t *testing.T) {
 	}
 }
 
-// TestCallerKeepsItsRiverInAnotherSchema follows docs/integrators/transactions.md in a shared database.
+// TestCallerKeepsItsRiverInAnotherSchema follows examples/caller in a shared database.
 func TestCallerKeepsItsRiverInAnotherSchema(t *testing.T) {
 	t.Parallel()
 	databaseURL := testdb.Empty(t)

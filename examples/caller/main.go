@@ -1,6 +1,6 @@
 // Command caller is an example of a fulfilment service that orders labels from its own database transactions.
-// Every packed parcel gets one label, at whatever point the program is killed. docs/integrators/transactions.md
-// explains each step.
+// Every packed parcel gets one label, at whatever point the program is killed. README.md shows how to
+// run it.
 package main
 
 import (

@@ -1,4 +1,4 @@
-"""A Waybill connector for ShipEngine. docs/integrators/connectors.md explains each part."""
+"""A Waybill connector for ShipEngine. README.md explains each part."""
 
 import hmac
 import json

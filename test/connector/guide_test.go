@@ -18,7 +18,7 @@ import (
 	"waybill/test/testfile"
 )
 
-const guide = "../../docs/integrators/connectors.md"
+const guide = "../../examples/connector/README.md"
 
 // block is a code block of the guide.
 type block struct{ language, text string }

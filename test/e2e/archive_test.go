@@ -186,7 +186,7 @@ func TestArchiveManual(t *testing.T) {
 	cmd, out := h.archive(nil, "run")
 	require.True(t, cmd.ProcessState.Success(), out)
 	require.Contains(t, out, "Archived 12 orders and 12 invoice lines.")
-	manual, err := fs.ReadFile(os.DirFS("../../docs"), "finance/history.md")
+	manual, err := fs.ReadFile(os.DirFS("../../internal/operations/archive"), "README.md")
 	require.NoError(t, err)
 	examples, _, _ := strings.Cut(string(manual), "## Trino")
 	var script string

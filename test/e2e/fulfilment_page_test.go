@@ -17,9 +17,9 @@ import (
 )
 
 // transactionsBlocks returns the code blocks of the page whose language matches the pattern, as language and text.
-func transactionsBlocks(t *testing.T, languages string) [][2]string {
+func transactionsBlocks(t *testing.T, path, languages string) [][2]string {
 	t.Helper()
-	page := testfile.Read(t, "../../docs/integrators/transactions.md")
+	page := testfile.Read(t, path)
 	var blocks [][2]string
 	for _, match := range regexp.MustCompile("(?s)```("+languages+")\n(.*?)```").FindAllStringSubmatch(page, -1) {
 		blocks = append(blocks, [2]string{match[1], match[2]})
@@ -36,7 +36,7 @@ func TestTransactionsPageCommands(t *testing.T) {
 	require.NoError(t, os.Symlink(binaries, filepath.Join(dir, "run")))
 	var output []byte
 	working := false
-	for _, block := range transactionsBlocks(t, "bash|text") {
+	for _, block := range transactionsBlocks(t, "../../examples/caller/README.md", "bash|text") {
 		switch language, text := block[0], block[1]; {
 		case language == "text":
 			require.Regexp(t, "^"+strings.ReplaceAll(regexp.QuoteMeta(text), "…", ".*")+"$", string(output))
@@ -61,7 +61,7 @@ func TestTransactionsPageCommands(t *testing.T) {
 func TestTransactionsPageSQL(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
-	blocks := transactionsBlocks(t, "sql")
+	blocks := transactionsBlocks(t, "../../docs/integrators/clients.md", "sql")
 	require.Len(t, blocks, 4)
 	create, pack, claimSQL, store := blocks[0][1], blocks[1][1], blocks[2][1], blocks[3][1]
 	f := newFulfilment(t, simserver.Faults{}, settings{}).withParcel()

@@ -27,7 +27,7 @@ import (
 	"waybill/test/testfile"
 )
 
-// buyLabel is the example in docs/integrators/grpc.md.
+// buyLabel retries as docs/integrators/clients.md#grpc tells a client to.
 func buyLabel(ctx context.Context, labels waybillv1.LabelServiceClient, req *waybillv1.CreateLabelRequest) (*waybillv1.Label, error) {
 	for {
 		call, cancel := context.WithTimeout(ctx, 250*time.Millisecond)

@@ -1,4 +1,4 @@
-// Command kafkaconsumer is the example of docs/integrators/kafka.md. It adds the cost of each label to its
+// Command kafkaconsumer is the example of docs/integrators/events.md. It adds the cost of each label to its
 // parcel exactly once, although Kafka may deliver an event several times.
 //
 // It reads KAFKA_BROKERS, KAFKA_TOPIC and CONSUMER_DATABASE_URL, and runs until SIGTERM or SIGINT.

@@ -6,7 +6,8 @@ image:
   pullSecrets: []
 
 # An existing Secret with the connection URL. Each component's databaseSecret overrides the name, so
-# that it can use its own role.
+# that it can use its own role. Keep the owner's URL here, for the migration. Name the roles in migrate.env, as
+# WAYBILL_API_ROLE (or WAYBILL_CONSOLE_ROLE), WAYBILL_WORKER_ROLE and WAYBILL_RECONCILE_ROLE, so that it grants their privileges.
 database:
   secret: waybill-database
   key: uri

@@ -17,7 +17,7 @@ import (
 	"waybill/webhook"
 )
 
-// WebhookCommands manage where callers hear of events: see docs/integrators/webhooks.md.
+// WebhookCommands manage where callers hear of events: see docs/integrators/events.md.
 type WebhookCommands struct {
 	Create    createWebhookCommand    `cmd:"" help:"Create an endpoint: a URL or a Kafka topic. A URL's signing secret is printed on standard output, only once."`
 	List      listWebhooksCommand     `cmd:"" help:"List endpoints, including disabled ones."`

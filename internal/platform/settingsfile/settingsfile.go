@@ -13,7 +13,7 @@ import (
 // Limit is the largest size of a file, in bytes.
 type Limit int64
 
-// The limits. docs/operators/operating.md states them.
+// The limits also apply to devices and pipes, except those that a library opens itself, as for DATABASE_URL.
 const (
 	// YAML is lower because parsing takes several hundred times a file's size in memory.
 	YAML Limit = 1 << 20

@@ -7,7 +7,7 @@ import (
 	"github.com/goccy/go-yaml/token"
 )
 
-// These limits keep a small file from taking much memory or time. docs/operators/operating.md states them.
+// These limits keep a small file from taking much memory or time.
 const (
 	maxDepth = 32
 	maxKey   = 256
