@@ -16,9 +16,10 @@ compat: build seaweed $(RELEASE_TREES) $(APIDIFF) $(OASDIFF) $(GRPC_TOOLS) ## Up
 		$(WITH_POSTGRES) go test -vet=off -tags compat -count=1 -parallel 8 -timeout 30m -skip TestDrills $(TESTFLAGS) ./test/compat
 	RELEASE_TREES="$(RELEASE_TREES)" $(WITH_POSTGRES) go test -vet=off -tags compat -count=1 -run TestReleasedRoles ./test/e2e
 
-drills: build seaweed $(RELEASE_TREES) $(PG_PREFIX)/bin/postgres ## Rehearse restores, copies, upgrades and changes of settings
+drills: build seaweed $(RELEASE_TREES) $(PG_PREFIX)/bin/postgres ## Rehearse restores, copies, upgrades, changes of settings and a wave after a quiet day
 	RELEASE_TREES="$(RELEASE_TREES)" UPGRADE_BIN=$(PG_PREFIX)/bin \
 		$(WITH_POSTGRES) go test -vet=off -tags compat -count=1 -parallel 7 -timeout 30m -run TestDrills $(TESTFLAGS) ./test/compat
+	$(WITH_POSTGRES) go test -vet=off -count=1 -run ReadsTheBacklog ./outbox ./internal/worker/riverpatch
 
 $(RELEASE_TREES): $(CACHE)/release-%:
 	@git cat-file -e $* || { echo "Commit $* is missing: run git fetch --unshallow" >&2; exit 1; }
