@@ -125,11 +125,21 @@ func (c *claims) cells(f reconcile.Finding) []cell {
 	}
 	return []cell{
 		textCell(f.ID), textCell(f.TrackingNo), textCell(f.InvoiceNo), dateCell(f.InvoiceDate),
-		textCell(f.LineNo), billedIn(f, f.Held()), textCell(f.Billed.Currency),
+		textCell(printedLineNo(f)), billedIn(f, f.Held()), textCell(f.Billed.Currency),
 		textCell(cmp.Or(guideTo(f.Kind).claim, "We dispute this charge: "+strings.ToLower(Title(f.Kind)))), textCell(evidence(f, voided) + amountNote(f)), textCell(voided),
 		textCell(f.OtherInvoiceNo), moneyCell(f.Billed), moneyCell(f.Expected), textCell(f.Text),
 		textCell(f.Reference), dateCell(f.DisputeBy), textCell(string(f.State)), billedIn(f, f.Tax), billedIn(f, f.Credited),
 	}
+}
+
+// printedLineNo returns the line number that the carrier knows, if there is one. In a mapped file without line numbers,
+// a line is identified by its kind, which means nothing to the carrier.
+func printedLineNo(f reconcile.Finding) string {
+	row, _, _ := strings.Cut(f.LineNo, ":")
+	if _, isKind := invoice.ParseKind(row); isKind {
+		return ""
+	}
+	return f.LineNo
 }
 
 func billedIn(f reconcile.Finding, cents int64) moneyCell {

@@ -2,6 +2,7 @@ package report_test
 
 import (
 	"bytes"
+	"encoding/csv"
 	"flag"
 	"maps"
 	"os"
@@ -55,6 +56,17 @@ func TestReportLooksAsAPersonHasReadIt(t *testing.T) {
 		golden(t, name, content)
 	}
 	golden(t, "terminal.txt", printed(t, r, dir))
+}
+
+func TestDisputeFileHasOnlyLineNumbersThatTheCarrierPrinted(t *testing.T) {
+	t.Parallel()
+	for lineNo, want := range map[string]string{"L-77": "L-77", "address_correction": "", "address_correction:5": ""} {
+		_, dir := publish(t, parameters, []reconcile.Finding{finding(1, reconcile.BilledTwice, func(f *reconcile.Finding) { f.LineNo = lineNo })}, told())
+		rows, err := csv.NewReader(strings.NewReader(files(t, dir)["disputes-sim-SIM-1.csv"])).ReadAll()
+		require.NoError(t, err)
+		require.Len(t, rows, 2)
+		require.Equal(t, want, rows[1][slices.Index(rows[0], "line_no")])
+	}
 }
 
 func TestReportIsTheSameBytesEachTime(t *testing.T) {

@@ -73,7 +73,8 @@ func (s *sample) fill(ctx context.Context) (err error) {
 	defer func() { err = errors.Join(err, s.db.Close(context.WithoutCancel(ctx))) }()
 	// The manual names orders by number, so steps that order with the default numbers come first.
 	for _, step := range []func(context.Context) error{
-		s.pause, s.buy, s.void, s.checkInvoice, s.subscribe, s.disrupt, s.keepBooks, s.leaveUnused, s.follow, s.handOver, s.drawActivity,
+		s.pause, s.buy, s.void, s.configureNightly, s.checkInvoice, s.subscribe, s.disrupt, s.keepBooks,
+		s.leaveUnused, s.follow, s.handOver, s.drawActivity,
 	} {
 		if err := step(ctx); err != nil {
 			return fmt.Errorf("creating the sample data: %w", err)

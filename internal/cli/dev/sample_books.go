@@ -2,6 +2,7 @@ package dev
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/big"
 	"os"
@@ -12,6 +13,15 @@ import (
 
 // overchargeCents is what each of the sample's UPS invoices bills too much for its first label.
 const overchargeCents = 1840
+
+// configureNightly writes the files of a nightly run, so that the manual's steps for rules and ledger codes work on the sample.
+func (s *sample) configureNightly(context.Context) error {
+	return errors.Join(
+		os.MkdirAll(filepath.Join(s.stack.dir, "invoices"), 0o700),
+		os.WriteFile(filepath.Join(s.stack.dir, "rules.yaml"), []byte("carriers:\n  sim:\n    dispute_days: 30\n  ups:\n    dispute_days: 90\n"), 0o600),
+		os.WriteFile(filepath.Join(s.stack.dir, "reconcile.yaml"),
+			[]byte("out: reports\ncarriers: carriers.generated.yaml\nrules: rules.yaml\nsources:\n  - folder: invoices\n"), 0o600))
+}
 
 // checkInvoice reconciles the simulator's invoice, which has planted mistakes that need review.
 func (s *sample) checkInvoice(ctx context.Context) error {
@@ -66,9 +76,6 @@ func (s *sample) disputeInvoice(ctx context.Context, i *upsInvoice) error {
 
 func (s *sample) importInvoice(ctx context.Context, account, name string, text []byte) error {
 	file, rules := filepath.Join(s.stack.dir, name), filepath.Join(s.stack.dir, "rules.yaml")
-	if err := os.WriteFile(rules, []byte("carriers: {sim: {dispute_days: 30}, ups: {dispute_days: 90}}\n"), 0o600); err != nil {
-		return err
-	}
 	if err := os.WriteFile(file, text, 0o600); err != nil {
 		return err
 	}

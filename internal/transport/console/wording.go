@@ -4,6 +4,7 @@ import (
 	"strings"
 
 	"waybill/internal/finance/ledger"
+	"waybill/reconcile/invoice"
 )
 
 // tones gives the colour of a state's badge. Other states are grey.
@@ -142,9 +143,18 @@ var controls = strings.NewReplacer(
 	"set --account", "fill in Account number in the upload preview",
 	"describe its columns with --columns (see docs/finance/invoice-formats.md)", "upload it and choose Map columns",
 	"describe its columns with --columns", "upload it and choose Map columns",
-	"translate other values under values.kind in the column map", "upload the file and choose Change columns to say what other values mean",
+	unknownKind(), "this type of charge is new. In the file's upload preview, choose Change columns and say what it means",
 	"--format:", "the format",
 )
+
+// unknownKind returns the reader's complaint about a type of charge, which lists names that the console never shows.
+func unknownKind() string {
+	var names []string
+	for _, kind := range invoice.Kinds() {
+		names = append(names, string(kind))
+	}
+	return "kind must be one of " + strings.Join(names, ", ") + "; translate other values under values.kind in the column map"
+}
 
 // reasons explains the outbox's reason codes.
 var reasons = map[string]string{ //nolint:gosec // G101: bad_credentials is a reason code.
