@@ -22,9 +22,17 @@ tests:
     interval: 1m
     input_series:
       - {series: 'waybill_oldest_pending_seconds', values: 0x10 601x90}
+      - {series: 'up{job="api"}', values: 1x100}
+      - {series: 'up{job="worker"}', values: 1x100}
     promql_expr_test:
       - {eval_time: 10m, expr: 'ALERTS{alertname="LabelsWaiting"}', exp_samples: []}
       - {eval_time: 90m, expr: 'count(ALERTS{alertname="LabelsWaiting", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: LabelsWaiting as a ticket
+    interval: 1m
+    input_series:
+      - {series: 'waybill_oldest_pending_seconds', values: 0x10 3601x90}
+    promql_expr_test:
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="LabelsWaiting", alertstate="firing", severity="ticket"})', exp_samples: [{value: 1}]}
   - name: LabelWithoutDocument
     interval: 1m
     input_series:
@@ -131,6 +139,13 @@ tests:
     promql_expr_test:
       - {eval_time: 10m, expr: 'ALERTS{alertname="ServiceDown"}', exp_samples: []}
       - {eval_time: 90m, expr: 'count(ALERTS{alertname="ServiceDown", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: ServiceDown as a ticket
+    interval: 1m
+    input_series:
+      - {series: 'up{job="worker",instance="a"}', values: 1x100}
+      - {series: 'up{job="worker",instance="b"}', values: 1x10 0x90}
+    promql_expr_test:
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="ServiceDown", alertstate="firing", severity="ticket", instance="b"})', exp_samples: [{value: 1}]}
   - name: AccountOutOfFunds
     interval: 1m
     input_series:
