@@ -20,20 +20,22 @@ groups:
       - alert: LabelsWaiting
         # Ten minutes let a short outage end by itself. A wave that waits for an account which is selling is not a fault.
         # The "absent" covers orders that wait for no account, as when all workers are outdated.
+        # An account that was paused for OrdersRejected gets half an hour to be fixed.
         # After an outage that has paged under another name, the backlog gets ten minutes to clear.
         expr: >-
           max(waybill_oldest_pending_seconds) > 600
           and on () (
             max_over_time(waybill_account_waiting[3m]) > 0
               unless on (carrier) rate(waybill_intents_ended_total{state="purchased"}[3m]) > 0
-              unless on (carrier) ALERTS{alertname=~"AccountOutOfFunds|AccountBadCredentials|AccountSpendLimit|OrdersRejected"}
+              unless on (carrier) ALERTS{alertname=~"AccountOutOfFunds|AccountBadCredentials|AccountSpendLimit"}
+              unless on (carrier) max_over_time(ALERTS{alertname="OrdersRejected"}[30m])
             or absent(max_over_time(waybill_account_waiting[3m]) > 0)
           )
           unless on () max_over_time(ALERTS{alertname=~"CommitsLost|RequestsRefused|ServiceDown", severity="page", alertstate="firing"}[10m])
         for: 1m
         labels: {severity: page}
         annotations:
-          runbook_url: docs/operators/runbook.md#orders-are-waiting
+          runbook_url: docs/operators/runbook.md#labelswaiting
           summary: "Orders have waited for {{ $value | humanizeDuration }} and are not being bought. For the cause, run: waybill accounts list"
       - alert: LabelsWaiting
         expr: max(waybill_oldest_pending_seconds) > 3600
@@ -89,7 +91,11 @@ groups:
           runbook_url: docs/operators/runbook.md#archive
           summary: "Nothing is being archived, so Postgres grows"
       - alert: LabelNotAsOrdered
-        expr: sum by (carrier, warning) (increase(waybill_label_warnings_total[1h])) > 0
+        # The "unless" counts a series that has just appeared with its first label.
+        expr: >-
+          sum by (carrier, warning) (
+            (waybill_label_warnings_total unless waybill_label_warnings_total offset 1h) * 1 or increase(waybill_label_warnings_total[1h])
+          ) > 0
         labels: {severity: ticket}
         annotations:
           runbook_url: docs/operators/runbook.md#label-warnings
@@ -141,7 +147,7 @@ groups:
         for: 30s
         labels: {severity: page}
         annotations:
-          runbook_url: docs/operators/runbook.md#lost-commits
+          runbook_url: docs/operators/runbook.md#commitslost
           summary: "The database may be a copy or may have lost commits, so all orders wait. Run waybill recovery status."
       - alert: ServiceDown
         # Most other alerts depend on gauges that only workers export.
@@ -149,7 +155,7 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          runbook_url: docs/operators/runbook.md#processes
+          runbook_url: docs/operators/runbook.md#servicedown
           summary: "No API is running, or no worker is. Read the process's log, and run: waybill doctor"
       - alert: ServiceDown
         expr: up{job=~"api|worker"} == 0 and on (job) up{job=~"api|worker"} == 1
@@ -166,14 +172,14 @@ groups:
         for: 1m
         labels: {severity: page}
         annotations:
-          runbook_url: docs/operators/runbook.md#accounts
+          runbook_url: docs/operators/runbook.md#accountoutoffunds
           summary: "Account {{ $labels.carrier }} is out of funds. Its orders wait until you top it up."
       - alert: AccountBadCredentials
         expr: max by (carrier) (waybill_account_state{state="bad_credentials"}) > 0
         for: 1m
         labels: {severity: page}
         annotations:
-          runbook_url: docs/operators/runbook.md#accounts
+          runbook_url: docs/operators/runbook.md#accountbadcredentials
           summary: "Account {{ $labels.carrier }} cannot buy, usually because its secret is refused. For the cause, run: waybill carriers check"
       - alert: ConnectorUnhealthy
         expr: min by (carrier) (waybill_connector_healthy) == 0
@@ -192,7 +198,7 @@ groups:
         expr: max by (carrier) (waybill_account_state{state="spend_limit"}) > 0
         labels: {severity: page}
         annotations:
-          runbook_url: docs/operators/runbook.md#accounts
+          runbook_url: docs/operators/runbook.md#accountspendlimit
           summary: "Account {{ $labels.carrier }} reached its daily spend limit. Raise it, or its orders wait until the account's day ends."
       - alert: RemovedAccountHasWork
         expr: sum by (carrier) (max by (carrier, kind) (waybill_removed_account_work)) > 0
@@ -215,14 +221,17 @@ groups:
         annotations:
           runbook_url: docs/operators/runbook.md#accounts
           summary: "Account {{ $labels.carrier }} is throttled most of the time. Lower its requests_per_minute."
+      - record: waybill:intents_ended:increase10m
+        # A series appears with its first order, so increase() alone would miss a burst that fits between two scrapes.
+        expr: (waybill_intents_ended_total unless waybill_intents_ended_total offset 10m) * 1 or increase(waybill_intents_ended_total[10m])
       - alert: OrdersRejected
         expr: >-
-          sum by (carrier) (increase(waybill_intents_ended_total{state=~"rejected|failed", reason!="cancelled"}[10m])) > 10
-          > 0.2 * sum by (carrier) (increase(waybill_intents_ended_total[10m]))
+          sum by (carrier) (waybill:intents_ended:increase10m{state=~"rejected|failed", reason!="cancelled"}) > 10
+          > 0.2 * sum by (carrier) (waybill:intents_ended:increase10m)
           unless on (carrier) max_over_time(ALERTS{alertname=~"AccountOutOfFunds|AccountBadCredentials|AccountSpendLimit"}[10m])
         labels: {severity: page}
         annotations:
-          runbook_url: docs/operators/runbook.md#orders-are-rejected
+          runbook_url: docs/operators/runbook.md#ordersrejected
           summary: "More than 20% of orders for {{ $labels.carrier }} end without a label. List the rejected and failed intents for the reasons."
       - alert: DiscardedLabelNotVoided
         expr: max(waybill_discarded_labels_unvoided) > 0
@@ -282,7 +291,7 @@ groups:
         for: 4m
         labels: {severity: page}
         annotations:
-          runbook_url: docs/operators/runbook.md#database-load
+          runbook_url: docs/operators/runbook.md#requestsrefused
           summary: "More than 1% of requests get 503. Check the database's health and capacity."
       - alert: QueueLong
         # Half of a queue's capacity.
@@ -325,7 +334,7 @@ groups:
         expr: sum(waybill_replay_caller_mismatch_total) > 0
         labels: {severity: page}
         annotations:
-          runbook_url: docs/operators/runbook.md#callers
+          runbook_url: docs/operators/runbook.md#keyofanothercaller
           summary: "An idempotency key resolved to another caller's intent. This indicates a bug or corrupt data."
       - alert: LeaseTooShort
         expr: sum(increase(waybill_lost_leases_total[10m])) > 0
@@ -385,7 +394,7 @@ groups:
         expr: max by (setting) (waybill_db_unsafe_setting) > 0
         labels: {severity: page}
         annotations:
-          runbook_url: docs/operators/runbook.md#database-settings
+          runbook_url: docs/operators/runbook.md#databasenotdurable
           summary: "{{ $labels.setting }} is off, so a crash can lose the record of a paid label. Turn it on."
       - alert: StandbyNotSynchronous
         # A base backup counts as a standby while it runs.

@@ -69,6 +69,18 @@ tests:
       - eval_time: 59m
         expr: *pages
         exp_samples: [{labels: '{alertname="AccountOutOfFunds"}', value: 1}]
+  - name: a new worker's first wave is rejected, and the account is paused for 25 minutes
+    interval: 1m
+    input_series:
+      - {series: 'up{job="api"}', values: 1x60}
+      - {series: 'up{job="worker"}', values: 1x60}
+      - {series: 'waybill_intents_ended_total{carrier="ups",state="rejected",reason="refused"}', values: _x12 14x48}
+      - {series: 'waybill_oldest_pending_seconds', values: 0x13 0+60x25 0x20}
+      - {series: 'waybill_account_waiting{carrier="ups"}', values: 0x13 5x25 0x20}
+    promql_expr_test:
+      - eval_time: 59m
+        expr: *pages
+        exp_samples: [{labels: '{alertname="OrdersRejected"}', value: 1}]
   - name: a paused account has no orders
     interval: 1m
     input_series:

@@ -85,7 +85,7 @@ tests:
   - name: LabelNotAsOrdered
     interval: 1m
     input_series:
-      - {series: 'waybill_label_warnings_total{carrier="usps", warning="duties_not_prepaid"}', values: 0x10 1x90}
+      - {series: 'waybill_label_warnings_total{carrier="usps", warning="duties_not_prepaid"}', values: _x11 1x89}
     promql_expr_test:
       - {eval_time: 10m, expr: 'ALERTS{alertname="LabelNotAsOrdered"}', exp_samples: []}
       - {eval_time: 15m, expr: 'count(ALERTS{alertname="LabelNotAsOrdered", alertstate="firing"})', exp_samples: [{value: 1}]}

@@ -12,11 +12,7 @@ import (
 // TestEveryAlertHasARunbookSectionAndATest complements promtool, which make test-deploy runs.
 func TestEveryAlertHasARunbookSectionAndATest(t *testing.T) {
 	t.Parallel()
-	sections := map[string]string{}
-	for text := range strings.SplitSeq(testfile.Read(t, "operators/runbook.md"), "\n## ") {
-		title, _, _ := strings.Cut(text, "\n")
-		sections[strings.ToLower(strings.ReplaceAll(title, " ", "-"))] = text
-	}
+	sections := runbookSections(t)
 	cases := testfile.Read(t, "../deploy/alerts_test.yml")
 	rules := strings.Split(testfile.Read(t, "../deploy/alerts.yml"), "- alert: ")[1:]
 	require.NotEmpty(t, rules)
@@ -24,21 +20,25 @@ func TestEveryAlertHasARunbookSectionAndATest(t *testing.T) {
 		name, _, _ := strings.Cut(rule, "\n")
 		_, link, _ := strings.Cut(rule, "runbook_url: docs/operators/runbook.md#")
 		anchor, _, _ := strings.Cut(link, "\n")
-		require.Regexp(t, "`"+name+"`|\n### "+name+"\n", sections[anchor])
+		if strings.Contains(rule, "{severity: page}") {
+			require.Equal(t, strings.ToLower(name), anchor)
+			require.Regexp(t, "(?s)\\*\\*Symptom\\.\\*\\*.*```.*```.*\\*\\*It worked\\*\\*", sections[anchor], "%s pages", name)
+		} else {
+			require.Contains(t, sections[anchor], "`"+name+"`")
+		}
 		require.Contains(t, cases, `alertname="`+name+`", alertstate="firing"`)
 	}
 }
 
-func TestEveryPageHasASymptomACommandAndACheck(t *testing.T) {
-	t.Parallel()
-	runbook := testfile.Read(t, "operators/runbook.md")
-	for _, rule := range strings.Split(testfile.Read(t, "../deploy/alerts.yml"), "- alert: ")[1:] {
-		if !strings.Contains(rule, "{severity: page}") {
-			continue
+// runbookSections returns the text of each section and subsection by its anchor. A section includes its subsections.
+func runbookSections(t *testing.T) map[string]string {
+	t.Helper()
+	sections := map[string]string{}
+	for _, level := range []string{"\n## ", "\n### "} {
+		for text := range strings.SplitSeq(testfile.Read(t, "operators/runbook.md"), level) {
+			title, _, _ := strings.Cut(text, "\n")
+			sections[strings.ToLower(strings.ReplaceAll(title, " ", "-"))], _, _ = strings.Cut(text, "\n## ")
 		}
-		name, _, _ := strings.Cut(rule, "\n")
-		_, section, _ := strings.Cut(runbook, "\n### "+name+"\n")
-		section, _, _ = strings.Cut(section, "\n#")
-		require.Regexp(t, "(?s)\\*\\*Symptom\\.\\*\\*.*```.*```.*\\*\\*It worked\\*\\*", section, name)
 	}
+	return sections
 }

@@ -71,9 +71,16 @@ var (
 		"If this was a planned move, and the original took no order after it was copied, resume purchases:", dismiss,
 		`If it replaces an original that did take later orders, run "waybill recovery begin --lost-since TIME" instead.` + "\n" + testCopy,
 	}
-	otherDatabase = finding{text: "the database was loaded from a dump, made from a template or moved to another cluster", remedy: copyRemedy}
-	otherURL      = finding{text: otherServer + ", because DATABASE_URL has changed too", remedy: copyRemedy, suspicion: true}
-	unwitnessed   = finding{
+	// A dump is often a backup, so the command that cannot buy a label twice comes first.
+	otherDatabase = finding{
+		text: "the database was loaded from a dump, made from a template or moved to another cluster",
+		remedy: Remedy{
+			"If this is a restored backup, or you are unsure, begin a recovery:", begin,
+			`Only if this was a planned move, and the original took no order after it was copied, run "waybill recovery dismiss" instead.` + "\n" + testCopy,
+		},
+	}
+	otherURL    = finding{text: otherServer + ", because DATABASE_URL has changed too", remedy: copyRemedy, suspicion: true}
+	unwitnessed = finding{
 		text: otherServer + ", because nothing confirms that it has the latest commits",
 		remedy: Remedy{
 			"Waybill cannot tell a crash from a restored snapshot. If you know that nobody restored one, resume purchases:", dismiss,

@@ -239,5 +239,6 @@ func TestRemedyNamesOneCommand(t *testing.T) {
 	late.last.server = late.now
 	require.Contains(t, RemedyFor(late.reason()).Command, "--lost-since TIME", "heartbeats after the restore do not date the loss")
 	require.Equal(t, dismiss, RemedyFor(happen(elsewhere, crashed).reason()).Command)
+	require.Equal(t, begin, RemedyFor(otherDatabase.text).Command)
 	require.Contains(t, RemedyFor(StoreAhead+" host/bucket").Caution, "Replace TIME")
 }
