@@ -38,7 +38,7 @@ func TestDoctorComparesProcesses(t *testing.T) {
 	})
 	require.NoError(t, err)
 	defer member.Leave(t.Context())
-	require.Regexp(t, `ok    processes\n +worker unknown on .*\nok    carriers.yaml\n`, doctor())
+	require.Regexp(t, `ok    processes\n +worker \d+\.\d+\.\d+ on .*\nok    carriers.yaml\n`, doctor())
 
 	write("b")
 	require.Regexp(t, `(?s)warn  carriers.yaml: this file renames account a to b.*account a differs: named b with settings \w+ \(this file\)`, doctor())

@@ -88,7 +88,7 @@ func TestVersions(t *testing.T) {
 	require.Empty(t, disagreements(t, db), "a killed process expires")
 
 	exec(`INSERT INTO river_queue (name, updated_at) VALUES ('labels-a', now() - interval '9 minutes')`)
-	require.Regexp(t, `^version: an earlier release \(worker\)`, disagreements(t, db)[0])
+	require.Regexp(t, `^version: [\d.]+ \(api on .*\); an earlier release \(worker\)`, disagreements(t, db)[0])
 	exec(`UPDATE river_queue SET updated_at = now() - interval '12 minutes'`)
 	require.Empty(t, disagreements(t, db))
 }
