@@ -49,7 +49,7 @@ func TestDoctorComparesProcesses(t *testing.T) {
 		INSERT INTO river_queue (name, updated_at) VALUES ('labels-a', now());
 		INSERT INTO unserved_accounts (carrier, removed) VALUES ('idle', true)`)
 	out := doctor()
-	require.Contains(t, out, "warn  processes: version differs: an earlier release (worker)")
+	require.Regexp(t, `warn  processes: version differs: [\d.]+ \(worker on .*\); an earlier release \(worker\)`, out)
 	require.NotContains(t, out, "idle", "a removed account without work needs no attention")
 	require.NotContains(t, out, "all workers are outdated")
 
