@@ -572,9 +572,17 @@ CREATE TABLE public.processes (
     document_store text NOT NULL,
     started_at timestamp with time zone DEFAULT now() NOT NULL,
     seen_at timestamp with time zone DEFAULT now() NOT NULL,
-    webhook_networks inet[]
+    webhook_networks inet[],
+    release text
 )
 WITH (fillfactor='20');
+
+CREATE TABLE public.schema_migrations (
+    version integer NOT NULL,
+    name text NOT NULL,
+    sha256 text NOT NULL,
+    applied_at timestamp with time zone DEFAULT now() NOT NULL
+);
 
 CREATE TABLE public.erasure_queue (
     intent_id uuid NOT NULL
@@ -1251,13 +1259,6 @@ CREATE TABLE public.risked_calls (
     accepted_by text DEFAULT 'account'::text NOT NULL
 );
 
-CREATE TABLE public.schema_migrations (
-    version integer NOT NULL,
-    name text NOT NULL,
-    sha256 text NOT NULL,
-    applied_at timestamp with time zone DEFAULT now() NOT NULL
-);
-
 CREATE TABLE public.settlement_keys (
     caller_id text NOT NULL COLLATE pg_catalog."C",
     idem_key text NOT NULL COLLATE pg_catalog."C",
@@ -1927,7 +1928,7 @@ CREATE INDEX webhook_deliveries_given_up ON public.webhook_deliveries USING btre
 
 CREATE UNIQUE INDEX webhook_endpoints_active ON public.webhook_endpoints USING btree (caller_id, url) WHERE (disabled_at IS NULL);
 
-CREATE TRIGGER idempotency_keys_gate BEFORE UPDATE OF lease_token ON public.idempotency_keys FOR EACH ROW WHEN (((new.lease_token IS NOT NULL) AND (new.lease_token IS DISTINCT FROM old.lease_token) AND ((COALESCE((NULLIF(current_setting('waybill.worker_schema'::text, true), ''::text))::integer, 0) < 42) OR ((current_setting('waybill.worker_schema'::text, true) = '42'::text) AND (current_query() ~~ '%A new call needs another token%'::text))))) EXECUTE FUNCTION public.refuse_outdated_worker();
+CREATE TRIGGER idempotency_keys_gate BEFORE UPDATE OF lease_token ON public.idempotency_keys FOR EACH ROW WHEN (((new.lease_token IS NOT NULL) AND (new.lease_token IS DISTINCT FROM old.lease_token) AND (COALESCE((NULLIF(current_setting('waybill.worker_schema'::text, true), ''::text))::integer, 0) < 65))) EXECUTE FUNCTION public.refuse_outdated_worker();
 
 CREATE TRIGGER invoices_take_their_lines AFTER DELETE ON public.invoices REFERENCING OLD TABLE AS gone FOR EACH STATEMENT EXECUTE FUNCTION public.delete_lines_of_invoices();
 
@@ -2072,9 +2073,7 @@ CREATE VIEW public.earlier_release_accounts AS
         FROM river_queue
         WHERE starts_with(name, 'labels-') AND updated_at > now() - interval '11 minutes'
         UNION ALL
-        SELECT jsonb_object_keys(accounts), seen_at
-        FROM processes
-        WHERE seen_at > now() - interval '20 seconds' AND program = 'worker' AND webhook_networks IS NULL
+        SELECT jsonb_object_keys(accounts), seen_at FROM outdated_workers WHERE seen_at > now() - interval '20 seconds'
     ) AS reports (carrier, seen_at)
     GROUP BY carrier;
 
@@ -2084,7 +2083,15 @@ WHERE NOT EXISTS (SELECT FROM month_reopenings r WHERE (r.month, r.revision) = (
 
 CREATE VIEW public.live_processes AS
     SELECT * FROM processes
-    WHERE seen_at > now() - interval '20 seconds' AND (program <> 'worker' OR webhook_networks IS NOT NULL);
+    WHERE seen_at > now() - interval '20 seconds' AND process_id NOT IN (SELECT process_id FROM outdated_workers);
+
+CREATE VIEW public.outdated_workers AS
+    SELECT process_id, accounts, seen_at FROM processes
+    WHERE program = 'worker' AND release IS NULL AND (
+        started_at < (SELECT m.applied_at FROM schema_migrations AS m WHERE m.version = 74)
+        OR starts_with(version, 'e7ae5a9') OR version = 'unknown' -- the default versions of 0.4
+        OR webhook_networks IS NULL
+    );
 
 CREATE VIEW public.removed_accounts AS
     SELECT carrier, since FROM unserved_accounts

@@ -41,17 +41,15 @@ func TestThePreviousReleaseIsTheOldestThatGetsALease(t *testing.T) {
 	t.Parallel()
 	b := setup(t, keyed)
 	_, id := b.accepted()
-	require.Equal(t, 42, b.oldestWorker(id))
+	require.Equal(t, 65, b.oldestWorker(id))
 }
 
-// A worker of schema 49 declares the same number as the previous release, and is recognised by a comment in its statement.
-func TestAWorkerOfSchema49GetsNoLease(t *testing.T) {
+// Workers of schemas 49 and 64 both declare 42.
+func TestAWorkerOfSchema49Or64GetsNoLease(t *testing.T) {
 	t.Parallel()
 	b := setup(t, keyed)
 	_, id := b.accepted()
-	b.exec(`SET LOCAL waybill.worker_schema = 42;
-		-- A new call needs another token.
-		UPDATE idempotency_keys SET lease_token = gen_random_uuid(), locked_until = now()`)
+	b.exec(`SET LOCAL waybill.worker_schema = 42; UPDATE idempotency_keys SET lease_token = gen_random_uuid(), locked_until = now()`)
 	require.Equal(t, "worker_outdated", b.waiting(id).Reason)
 }
 

@@ -54,7 +54,7 @@ type Snapshot struct {
 func Read(ctx context.Context, db accountid.Querier) (s Snapshot, err error) {
 	rows, _ := db.Query(ctx, `
 		SELECT program, version, host, accounts, defaults, document_store, started_at
-		FROM live_processes ORDER BY program, host, started_at`)
+		FROM live_processes ORDER BY program, host, started_at, process_id`)
 	if s.Processes, err = pgx.CollectRows(rows, pgx.RowToStructByPos[Process]); err != nil {
 		return s, fmt.Errorf("listing the running processes: %w", err)
 	}

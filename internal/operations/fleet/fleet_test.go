@@ -108,6 +108,26 @@ func TestAWorkerOfSchema49IsOutdated(t *testing.T) {
 	require.Equal(t, []string{"a", "b"}, running.EarlierAccounts)
 }
 
+func TestAWorkerOfSchema64IsOutdated(t *testing.T) {
+	t.Parallel()
+	db := testdb.New(t)
+	testdb.Exec(t, db, `
+		INSERT INTO processes (process_id, program, version, release, host, accounts, defaults, document_store, webhook_networks, started_at)
+		SELECT gen_random_uuid(), 'worker', version, release, '', jsonb_build_object(account, '{}'::jsonb), '', '', '{}', started_at
+		FROM (VALUES
+			('old image', 'unknown', NULL, now()),
+			('old package', 'e7ae5a9f', NULL, now()),
+			('old renamed', 'build-7', NULL, '2020-01-01'),
+			('previous', '0.5.0', NULL, now()),
+			('previous renamed', '7c22a901', NULL, now()),
+			('current renamed', 'unknown', '0.6.0', '2020-01-01')
+		) AS workers (account, version, release, started_at)`)
+	running, err := Read(t.Context(), db)
+	require.NoError(t, err)
+	require.Len(t, running.Processes, 3)
+	require.Equal(t, []string{"old image", "old package", "old renamed"}, running.EarlierAccounts)
+}
+
 func TestOnlyWorkersReportWebhookNetworks(t *testing.T) {
 	t.Parallel()
 	db := testdb.New(t)

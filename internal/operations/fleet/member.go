@@ -127,10 +127,11 @@ func (m *Member) beat(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, beatEvery)
 	defer cancel()
 	if _, err := m.cfg.DB.Exec(ctx, `
-		INSERT INTO processes (process_id, program, version, host, accounts, defaults, document_store, webhook_networks)
-		VALUES ($1, $2, $3, $4, $5, $6, $7, CASE WHEN $2 = 'worker' THEN coalesce($8::inet[], '{}') END)
+		INSERT INTO processes (process_id, program, version, host, accounts, defaults, document_store, webhook_networks, release)
+		VALUES ($1, $2, $3, $4, $5, $6, $7, CASE WHEN $2 = 'worker' THEN coalesce($8::inet[], '{}') END, $9)
 		ON CONFLICT (process_id) DO UPDATE SET seen_at = now()`,
-		m.id, m.self.Program, m.self.Version, m.self.Host, m.self.Accounts, m.self.Defaults, m.self.DocumentStore, m.cfg.WebhookNetworks); err != nil {
+		m.id, m.self.Program, m.self.Version, m.self.Host, m.self.Accounts, m.self.Defaults, m.self.DocumentStore, m.cfg.WebhookNetworks,
+		command.Release); err != nil {
 		return fmt.Errorf("recording the process: %w", err)
 	}
 	running, err := Read(ctx, m.cfg.DB)

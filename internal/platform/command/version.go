@@ -6,8 +6,11 @@ import (
 	"strings"
 )
 
-// Version is the number of this release, such as 0.5.0, unless the build has given the programs another name.
-var Version = cmp.Or(buildVersion, strings.TrimSpace(versionFile))
+// Release is the number of this release, such as 0.6.0.
+var Release = strings.TrimSpace(versionFile)
+
+// Version is [Release], unless the build has given the programs another name.
+var Version = cmp.Or(buildVersion, Release)
 
 //go:embed VERSION
 var versionFile string

@@ -34,11 +34,9 @@ func (r Recorder) Record(
 		return true, r.recordFault(ctx, name, res)
 	case res.Outcome == carrier.Bought && troubled():
 		// A purchase that was already in flight when a fault or throttle began does not show that it has ended.
-		// Only workers of the previous release read recovered_at.
 		return r.Store.exec(ctx, `
 			UPDATE carrier_accounts
-			SET unreadable_run = 0, recovered_at = CASE WHEN fault IS NULL THEN recovered_at ELSE now() END,
-				throttled_at = CASE WHEN throttled_until > now() THEN throttled_at END, `+clearFault+`
+			SET unreadable_run = 0, throttled_at = CASE WHEN throttled_until > now() THEN throttled_at END, `+clearFault+`
 			WHERE carrier = $1 AND (fault_at IS NULL OR fault_at < now() - make_interval(secs => $2))`, name, age.Seconds())
 	default:
 		return false, nil

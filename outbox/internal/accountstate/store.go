@@ -167,7 +167,7 @@ func (s Store) Pause(ctx context.Context, name, actor, reason string) error {
 func (s Store) Resume(ctx context.Context, name, actor, reason string) error {
 	return s.audited(ctx, audit.ResumeAccount, name, actor, reason, `
 		UPDATE dispatch_accounts
-		SET down = false, memory = memory - '{doubt,probation,unclear,failure_rate,trial_at,probe_at}'::text[] || jsonb_build_object(
+		SET down = false, memory = memory - '{doubt,probation,unclear,failure_rate,trial_at}'::text[] || jsonb_build_object(
 			'failures', `+strconv.Itoa(policy.DownAfter)+`, 'trial_next', true, 'health', '{"state": "recovering"}'::jsonb)
 		WHERE carrier = $1 AND (down OR memory ? 'health')`, `
 		UPDATE carrier_accounts

@@ -23,7 +23,7 @@ type storedMemory struct {
 	record
 }
 
-// record is stored beside the policy's memory. The previous release drops most of it, so every field may be missing.
+// record is stored beside the policy's memory. Releases before 0.5.0 drop most of it, so every field may be missing.
 type record struct {
 	// Sample is the order whose shipment probes quote. It is the latest sale or, without one, the latest unknown outcome.
 	// The latter may have caused its own failure, so that its quotes fail at a healthy carrier.
@@ -37,9 +37,6 @@ type record struct {
 
 	// Described is the account's health for processes that lack its configuration. It is zero while the account is healthy.
 	Described description `json:"health,omitzero"`
-
-	// PreviousProbeAt makes workers of the previous release wait for the next trial too.
-	PreviousProbeAt time.Time `json:"probe_at,omitzero"`
 }
 
 type description struct {

@@ -91,7 +91,6 @@ func (d *Dispatcher) queueLoad(batch *pgx.Batch, accounts []Account, states map[
 func (s *state) queueSave(batch *pgx.Batch, describe bool) {
 	if describe {
 		s.Described = s.describe()
-		s.PreviousProbeAt = s.Described.NextTrial
 	}
 	var bottleneck *policy.Reason
 	if obstacle := s.Obstacle(policy.Purchase, s.now); obstacle != "" && s.Hold(policy.Purchase, s.now) == "" {
