@@ -34,16 +34,16 @@ func sentValues(set *accounts.Set) string {
 
 // forbidden says why the order must not be accepted for a route.
 func (o drawnOrder) forbidden(r route) string {
-	switch groundOnly := o.goods == "lithium_ground_only" || o.goods == "limited_quantity"; {
-	case groundOnly && (!r.ground || o.hawaii):
+	switch groundOnly := o.Goods == "lithium_ground_only" || o.Goods == "limited_quantity"; {
+	case groundOnly && (!r.Ground || o.Hawaii):
 		return "ground-only goods would fly"
-	case o.alcohol != "" && (r.company == "usps" || r.account == "ups" || r.service == "SMART_POST"):
+	case o.Alcohol != "" && (r.Company == "usps" || r.Account == "ups" || r.Service == "SMART_POST"):
 		return "the service takes no declared alcohol"
-	case o.dryIce && (o.ounces < 32 || o.goods != "" && r.company == "usps"):
+	case o.DryIce && (o.Ounces < 32 || o.Goods != "" && r.Company == "usps"):
 		return "the dry ice is heavier than the parcel, or needs a second hazmat code"
-	case r.account == "easyship" && (o.goods != "" || o.alcohol != "" || o.dryIce || o.returnAddress):
+	case r.Account == "easyship" && (o.Goods != "" || o.Alcohol != "" || o.DryIce || o.ReturnAddress):
 		return "Easyship has no such field"
-	case (o.payer || o.packaging != "") && r.company != o.routes[0].company:
+	case (o.Payer || o.Packaging != "") && r.Company != o.Routes[0].Company:
 		return "a value would reach another carrier"
 	}
 	return ""
@@ -64,17 +64,17 @@ func (o drawnOrder) priced(r route) []string {
 		"easypost":   `options.dry_ice=true options.dry_ice_weight=32(\.0)?`,
 		"shipengine": `advanced_options.dry_ice=true dry_ice_weight.(unit=ounce\n.*value=32|value=32\n.*unit=ounce)`,
 	}
-	add(o.dryIce, ice[r.kind()])
-	add(o.dryIce && r.account == "easypost", "options.hazmat=CLASS_9_DRY_ICE")
-	add(o.alcohol != "", map[string]string{
-		"fedex":      "specialServiceTypes=ALCOHOL signatureOptionType=ADULT alcoholDetail.alcoholRecipientType=" + strings.ToUpper(o.alcohol),
+	add(o.DryIce, ice[r.Kind()])
+	add(o.DryIce && r.Account == "easypost", "options.hazmat=CLASS_9_DRY_ICE")
+	add(o.Alcohol != "", map[string]string{
+		"fedex":      "specialServiceTypes=ALCOHOL signatureOptionType=ADULT alcoholDetail.alcoholRecipientType=" + strings.ToUpper(o.Alcohol),
 		"easypost":   "options.alcohol=true delivery_confirmation=ADULT_SIGNATURE",
 		"shipengine": "advanced_options.contains_alcohol=true confirmation=adult_signature",
-	}[r.kind()])
-	add(r.service == "SMART_POST", "smartPostInfoDetail.hubId=5531 indicia="+map[int]string{6: "PRESORTED_STANDARD", 96: "PARCEL_SELECT"}[o.ounces])
-	add(r.service == "92", `PackageWeight.UnitOfMeasurement.Code=OZS PackageWeight.Weight=6(\.0)?`)
-	add(r.service == "MediaMail", "special_rates_eligibility=USPS.MEDIAMAIL")
-	add(o.packaging == "FEDEX_PAK_ONE_RATE", "packagingType=FEDEX_PAK shipmentSpecialServices.specialServiceTypes=FEDEX_ONE_RATE")
+	}[r.Kind()])
+	add(r.Service == "SMART_POST", "smartPostInfoDetail.hubId=5531 indicia="+map[int]string{6: "PRESORTED_STANDARD", 96: "PARCEL_SELECT"}[o.Ounces])
+	add(r.Service == "92", `PackageWeight.UnitOfMeasurement.Code=OZS PackageWeight.Weight=6(\.0)?`)
+	add(r.Service == "MediaMail", "special_rates_eligibility=USPS.MEDIAMAIL")
+	add(o.Packaging == "FEDEX_PAK_ONE_RATE", "packagingType=FEDEX_PAK shipmentSpecialServices.specialServiceTypes=FEDEX_ONE_RATE")
 	add(true, "=89501") // The origin sets the price, with or without a return address.
 	return want
 }
@@ -89,21 +89,21 @@ func (o drawnOrder) declaration(r route) []string {
 		"lithium_metal_with_equipment": {"818", "CLASS_9_NEW_LITHIUM_DEVICE", "PRIMARY_PACKED", "LITHIUM_METAL", "PACKED_WITH_EQUIPMENT"},
 		"lithium_ground_only":          {"816", "CLASS_9_NEW_LITHIUM_INDIVIDUAL", "", "", ""},
 		"limited_quantity":             {"831", "LIMITED_QUANTITY", "LIMITED_QUANTITY", "", ""},
-	}[o.goods]
-	switch limited, flies := o.goods == "limited_quantity", codes.material != "" && !r.ground; {
+	}[o.Goods]
+	switch limited, flies := o.Goods == "limited_quantity", codes.material != "" && !r.Ground; {
 	case !declared:
-	case r.account == "usps":
+	case r.Account == "usps":
 		return []string{"extraServices=" + codes.usps}
-	case r.account == "easypost":
+	case r.Account == "easypost":
 		return []string{"options.hazmat=" + codes.easyPostUSPS}
-	case r.account == "easypost-fedex" && (limited || flies):
+	case r.Account == "easypost-fedex" && (limited || flies):
 		return []string{"options.hazmat=" + codes.easyPostFedEx}
-	case r.account == "fedex" && limited:
+	case r.Account == "fedex" && limited:
 		return []string{"dangerousGoodsDetail.options=LIMITED_QUANTITIES_COMMODITIES"}
-	case r.account == "fedex" && flies:
+	case r.Account == "fedex" && flies:
 		// The Ship and Rate APIs name these fields differently.
 		return []string{"specialServiceTypes=BATTERY", "(batteryMaterialType|material)=" + codes.material, "(batteryPackingType|packing)=" + codes.packing, "=IATA_SECTION_II"}
-	case r.account == "shipengine" && r.company != "ups":
+	case r.Account == "shipengine" && r.Company != "ups":
 		return []string{"advanced_options.dangerous_goods=true"}
 	}
 	return nil
@@ -111,23 +111,23 @@ func (o drawnOrder) declaration(r route) []string {
 
 // printed returns the patterns that only a purchase needs.
 func (o drawnOrder) printed(r route) (want []string) {
-	if o.returnAddress {
+	if o.ReturnAddress {
 		fields := map[string][2]string{
 			"usps": {"returnAddress", "fromAddress"}, "ups": {"Shipper", "ShipFrom"}, "fedex": {"shipper", "origin"},
 			"easypost": {"return_address", "from_address"}, "shipengine": {"return_to", "ship_from"},
-		}[r.kind()]
+		}[r.Kind()]
 		want = append(want, fields[0]+`\..*=9 Quay Lane`, fields[1]+`\..*=1 Dock Road`)
 	}
-	if o.payer {
-		want = append(want, "(BillThirdParty|payor|payment|bill_to).*="+o.payerNumber())
+	if o.Payer {
+		want = append(want, "(BillThirdParty|payor|payment|bill_to).*="+o.PayerNumber())
 	}
-	if o.packaging == "CUBIC_PARCELS" {
+	if o.Packaging == "CUBIC_PARCELS" {
 		want = append(want, "packagingType=CUBIC_PARCELS")
 	}
-	if r.account == "usps" && (o.goods != "" || o.dryIce) {
+	if r.Account == "usps" && (o.Goods != "" || o.DryIce) {
 		want = append(want, "contentType=HAZMAT")
 	}
-	if o.goods == "limited_quantity" && (r.service == "92" || r.service == "93") {
+	if o.Goods == "limited_quantity" && (r.Service == "92" || r.Service == "93") {
 		want = append(want, "HazMatTypeCode=01")
 	}
 	return want

@@ -49,26 +49,30 @@ func (f *wireFailover) check(found *strictjson.Errors) bool {
 	return true
 }
 
-// fallbacks validates the order for each alternative, as if it had named that carrier and service.
+// fallbacks validates the order for each alternative, as if it had named that carrier and service. An alternative
+// that cannot take the order's billing or packaging is skipped, so only its account and service must be valid.
 func (s *Service) fallbacks(found *strictjson.Errors, r *labelRequest, now time.Time) *outbox.Fallbacks {
 	f := r.Failover
 	if f == nil || !f.check(found) {
 		return nil
 	}
 	fallbacks := &outbox.Fallbacks{Cheapest: f.Strategy == cheapest}
+	first := r.choices(s.Carriers.DefaultCarrier)[0]
 	for i, choice := range f.Alternatives {
 		alternative := *r
 		alternative.Carrier, alternative.Service = &choice.Carrier, &choice.Service
 		var own strictjson.Errors
+		s.checkAlternative(&own, &r.shipmentRequest, first, choice)
 		shipment, _ := alternative.validate(&own, s.Carriers, now)
+		skip := skipReason(own)
 		for _, fault := range own {
 			if fault.Pointer == "/carrier" || fault.Pointer == "/service" {
 				found.Add(choicePointer(i)+fault.Pointer, fault.Detail)
-			} else {
+			} else if skip == "" {
 				found.Add(fault.Pointer, fault.Detail+" (for "+choicePointer(i)+")")
 			}
 		}
-		fallbacks.Choices = append(fallbacks.Choices, outbox.Choice{Carrier: s.Carriers.ID(choice.Carrier), Shipment: shipment})
+		fallbacks.Choices = append(fallbacks.Choices, outbox.Choice{Carrier: s.Carriers.ID(choice.Carrier), Shipment: shipment, Skip: skip})
 	}
 	return fallbacks
 }

@@ -1,7 +1,6 @@
 package order
 
 import (
-	"fmt"
 	"slices"
 	"strings"
 
@@ -12,22 +11,29 @@ import (
 // A payer's account number and a packaging code each belong to one carrier. At another carrier, the same number could
 // bill a stranger, and the same code could be ignored or mean another box.
 
-// checkOneCarrier refuses the alternatives that would receive a value of the first choice's carrier.
-func (s *Service) checkOneCarrier(found *strictjson.Errors, r *shipmentRequest, choices []wireChoice) {
-	first := choices[0]
-	for i, c := range choices[1:] {
-		if s.Carriers.Account(first.Carrier).Kind == "" || s.Carriers.Account(c.Carrier).Kind == "" {
-			continue // An unknown account is reported elsewhere.
-		}
-		detail := fmt.Sprintf("is meant for the first choice (%s), and may mean something else to the alternative (%s): remove it or %s",
-			strings.TrimSpace(first.Carrier+" "+first.Service), strings.TrimSpace(c.Carrier+" "+c.Service), choicePointer(i))
-		if r.namesPayer() && !s.sameCompany(first, c) {
-			found.Add("/billing/account", detail)
-		}
-		if !s.packagingFollows(r.Packaging, first, c) {
-			found.Add("/packaging", detail)
+// checkAlternative records the values that are meant for the first choice, and must not reach the alternative.
+func (s *Service) checkAlternative(found *strictjson.Errors, r *shipmentRequest, first, alternative wireChoice) {
+	detail := "is meant for the first choice (" + strings.TrimSpace(first.Carrier+" "+first.Service) + "), so an order skips this alternative"
+	if r.namesPayer() && !s.sameCompany(first, alternative) {
+		found.Add("/billing/account", detail)
+	}
+	if !s.packagingFollows(r.Packaging, first, alternative) {
+		found.Add("/packaging", detail)
+	}
+}
+
+// skipReason returns the timeline's reason for skipping an alternative with these problems. It is empty if the
+// alternative can take the order's billing and packaging.
+func skipReason(problems strictjson.Errors) string {
+	for _, p := range problems {
+		switch {
+		case strings.HasPrefix(p.Pointer+"/", "/billing/"):
+			return "unsuitable_billing"
+		case p.Pointer == "/packaging":
+			return "unsuitable_packaging"
 		}
 	}
+	return ""
 }
 
 // checkOnePayer refuses a quote that would send a payer's account number to several carriers. A list of accounts has
@@ -41,8 +47,13 @@ func (s *Service) checkOnePayer(found *strictjson.Errors, r *QuoteRequest) {
 	}
 }
 
-// checkPackagingAt keeps a code that one of a quote's accounts lists from an account that would pass on any code.
-func (s *Service) checkPackagingAt(found *strictjson.Errors, r *QuoteRequest, at wireChoice) {
+// checkQuotedAt records the values of a quote that must not reach one of its accounts. The quote of an order follows the
+// order's rule. In a list of accounts, a packaging code belongs to the account that lists it.
+func (s *Service) checkQuotedAt(found *strictjson.Errors, r *QuoteRequest, at wireChoice) {
+	if r.ordered {
+		s.checkAlternative(found, &r.shipmentRequest, r.asked[0], at)
+		return
+	}
 	for _, owner := range r.asked {
 		listed := containsFold(s.Carriers.Limits(owner.Carrier).Packaging, r.Packaging)
 		if listed && !s.packagingFollows(r.Packaging, owner, at) {

@@ -80,7 +80,7 @@ func (s *Service) quoteAccount(ctx context.Context, name, service string, r *Quo
 	r.addProblems(&found, slices.DeleteFunc(problems, func(p carrier.FieldError) bool {
 		return p.Pointer == "/service" && shipment.Service == ""
 	}))
-	s.checkPackagingAt(&found, r, wireChoice{name, service})
+	s.checkQuotedAt(&found, r, wireChoice{name, service})
 	if partial := given.ShipTo.Street1 == "" || given.ShipFrom.Street1 == ""; partial && !s.Carriers.Limits(name).QuotesByPostalCode {
 		return failed("invalid_shipment", "This account's carrier quotes only with full addresses, not with postal codes alone.")
 	}

@@ -19,6 +19,9 @@ type QuoteRequest struct {
 
 	// asked lists the accounts to ask, each with one service or, for all of its services, with none.
 	asked []wireChoice
+
+	// ordered is true if asked holds an order's first choice, followed by its alternatives.
+	ordered bool
 }
 
 // DecodeQuote decodes a caller's request for rates and runs the checks that apply to every carrier.
@@ -34,7 +37,7 @@ func (s *Service) DecodeQuote(callerID string, body []byte) (*QuoteRequest, erro
 	case len(r.Carriers) > 0 && named:
 		found.Add("/carriers", "cannot be combined with carrier or failover")
 	case len(r.Carriers) == 0 && (named || r.OrderID != orderID{}):
-		r.asked = s.orderedChoices(&found, r)
+		r.asked, r.ordered = s.orderedChoices(&found, r), true
 	default:
 		r.asked = s.listedChoices(&found, r)
 		s.checkOnePayer(&found, r)
@@ -48,9 +51,7 @@ func (s *Service) orderedChoices(found *strictjson.Errors, r *QuoteRequest) (ask
 		r.Failover.check(found)
 	}
 	order := labelRequest{purchaseRequest: r.purchaseRequest, shipmentRequest: r.shipmentRequest}
-	choices := order.choices(s.Carriers.DefaultCarrier)
-	s.checkOneCarrier(found, &r.shipmentRequest, choices)
-	for i, c := range choices {
+	for i, c := range order.choices(s.Carriers.DefaultCarrier) {
 		at := "/carrier"
 		if i > 0 {
 			at = choicePointer(i-1) + at

@@ -71,7 +71,6 @@ func (s *Service) prepare(r Request, view *catalog.Catalog, lapsed bool) (_ outb
 	buyBy, fallbacks := s.deadline(&found, &wire, now), s.fallbacks(&found, &wire, now)
 	if !lapsed {
 		s.checkLimitCurrency(&found, &wire)
-		s.checkOneCarrier(&found, &wire.shipmentRequest, wire.choices(view.DefaultCarrier))
 	}
 	priority := wire.priority(&found, r.Awaited)
 	if len(found) > 0 {

@@ -250,6 +250,10 @@ var reasons = map[string]string{ //nolint:gosec // G101: bad_credentials is a re
 	"bad_credentials": "The carrier refused the account's credentials.",
 	"carrier_down":    "The carrier was down.",
 	"throttled":       "The carrier was throttling the account.",
+
+	// Why an alternative was skipped when the order was accepted.
+	"unsuitable_billing":   "This alternative cannot bill the payer's account, which belongs to the first choice's carrier.",
+	"unsuitable_packaging": "This alternative does not offer the order's packaging under the same code.",
 }
 
 // waits explains why an intent is queued for its account, and what ends the wait.

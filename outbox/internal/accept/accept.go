@@ -117,6 +117,9 @@ func (s *Service) insert(ctx context.Context, tx pgx.Tx, orders []order) ([]Answ
 	if err := insertMetadata(ctx, tx, keyed, accepted); err != nil {
 		return nil, err
 	}
+	if err := insertSkipped(ctx, tx, keyed, accepted); err != nil {
+		return nil, err
+	}
 	if err := deleteUnusedKeys(ctx, tx, keyed, accepted); err != nil {
 		return nil, err
 	}

@@ -112,6 +112,36 @@ func insertMetadata(ctx context.Context, tx pgx.Tx, keyed []order, accepted map[
 	return nil
 }
 
+// insertSkipped adds the skipped choices of the accepted orders to their timelines. A batch without any sends no statement.
+func insertSkipped(ctx context.Context, tx pgx.Tx, keyed []order, accepted map[uuid.UUID]bool) error {
+	type entry struct {
+		intentID                 uuid.UUID
+		reason, carrier, service string
+	}
+	var entries []entry
+	for i := range keyed {
+		if o := &keyed[i]; accepted[o.intentID] {
+			_, skipped := o.Fallbacks.split()
+			for _, c := range skipped {
+				entries = append(entries, entry{o.intentID, c.Skip, c.Carrier, c.Shipment.Service})
+			}
+		}
+	}
+	if len(entries) == 0 {
+		return nil
+	}
+	t := columns.Unnest(entries,
+		columns.Of("intent_id", "uuid", func(e *entry) uuid.UUID { return e.intentID }),
+		columns.Of("reason", "text", func(e *entry) string { return e.reason }),
+		columns.Of("choice_carrier", "text", func(e *entry) string { return e.carrier }),
+		columns.Of("choice_service", "text", func(e *entry) string { return e.service }))
+	_, err := tx.Exec(ctx, `INSERT INTO carrier_calls (`+t.Names()+`, kind, outcome) SELECT *, 'settle', 'skipped' FROM `+t.As("t"), t.Args()...)
+	if err != nil {
+		return fmt.Errorf("recording %d skipped choices: %w", len(entries), err)
+	}
+	return nil
+}
+
 // deleteUnusedKeys deletes the keys that were inserted for refused intents, so that a refusal has no effect.
 func deleteUnusedKeys(ctx context.Context, tx pgx.Tx, keyed []order, accepted map[uuid.UUID]bool) error {
 	var callers, keys []string

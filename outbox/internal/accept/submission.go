@@ -92,6 +92,25 @@ type Fallbacks struct {
 type Choice struct {
 	Carrier  string           `json:"carrier"`
 	Shipment carrier.Shipment `json:"shipment"`
+
+	// Skip, if set, is a reason code for why the order cannot use this choice. Only the timeline then records the
+	// choice, so no worker can send the order there.
+	Skip string `json:"skip,omitzero"`
+}
+
+// split separates the choices that the order may use from those that it skips. f may be nil.
+func (f *Fallbacks) split() (usable, skipped []Choice) {
+	if f == nil {
+		return nil, nil
+	}
+	for _, c := range f.Choices {
+		if c.Skip == "" {
+			usable = append(usable, c)
+		} else {
+			skipped = append(skipped, c)
+		}
+	}
+	return usable, skipped
 }
 
 // order is a submission that is ready to be inserted.
@@ -111,8 +130,8 @@ type order struct {
 func newOrder(s Submission, admitted time.Time) (order, error) {
 	o := order{Submission: s, intentID: uuid.Must(uuid.NewV7()), admitted: admitted}
 	request, err := json.Marshal(s.Shipment, json.Deterministic(true))
-	if err == nil && s.Fallbacks != nil && len(s.Fallbacks.Choices) > 0 {
-		o.choices, err = encodeChoices(s)
+	if alternatives, _ := s.Fallbacks.split(); err == nil && len(alternatives) > 0 {
+		o.choices, err = encodeChoices(s, alternatives)
 	}
 	if err != nil {
 		return order{}, fmt.Errorf("encoding the shipment of label intent %s: %w", o.intentID, err)
@@ -121,9 +140,9 @@ func newOrder(s Submission, admitted time.Time) (order, error) {
 	return o, nil
 }
 
-func encodeChoices(s Submission) (string, error) {
+func encodeChoices(s Submission, alternatives []Choice) (string, error) {
 	all := failover.Choices{Unranked: s.Fallbacks.Cheapest, PayerChecked: s.Shipment.Billing != nil}
-	for _, c := range append([]Choice{{s.Carrier, s.Shipment}}, s.Fallbacks.Choices...) {
+	for _, c := range append([]Choice{{Carrier: s.Carrier, Shipment: s.Shipment}}, alternatives...) {
 		request, err := json.Marshal(c.Shipment, json.Deterministic(true))
 		if err != nil {
 			return "", err

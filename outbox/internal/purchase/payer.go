@@ -10,8 +10,8 @@ import (
 	"waybill/outbox/internal/machine"
 )
 
-// The API refuses an order whose alternatives would send a payer's account number to another carrier. Releases up to
-// schema 64 accepted such orders, so the worker neither quotes nor buys those choices. It still repeats an open call,
+// The API skips the alternatives that would send a payer's account number to another carrier. Releases up to
+// schema 64 stored such choices, so the worker neither quotes nor buys them. It still repeats an open call,
 // because only the same request can settle that call.
 
 // payerUnchecked reports whether the order names a payer, and may have choices at several carriers.
