@@ -8,12 +8,11 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/catalog"
-	"waybill/carrier/internal/limits"
 	"waybill/test/testfile"
 )
 
-// Two clients of version 2 of ShipEngine's API report this rule. The specification does not state it.
-func TestShipEngineNeedsTheSendersPhone(t *testing.T) {
+// Two clients of version 2 of ShipEngine's API report that it needs the sender's phone number. The specification does not require it.
+func TestAMissingPhoneIsLeftToShipEngine(t *testing.T) {
 	t.Parallel()
 	path := testfile.Temp(t, "carriers.yaml", `
 default_carrier: plain
@@ -31,7 +30,8 @@ carriers:
 		_, _, found := carriers.Normalize(account, s, "1", time.Now())
 		return found
 	}
-	require.Equal(t, []carrier.FieldError{{Pointer: "/ship_from/phone", Detail: limits.PhoneRequired}}, problems("plain", func(*carrier.Shipment) {}))
+	require.Empty(t, problems("plain", func(s *carrier.Shipment) { s.ReturnAddress = carriers.DefaultShipFrom }))
+	require.Empty(t, problems("plain", func(*carrier.Shipment) {}))
 	require.Empty(t, problems("fallback", func(*carrier.Shipment) {}))
 	require.Empty(t, problems("plain", func(s *carrier.Shipment) { s.ShipFrom.Phone = "617 555 0100" }))
 	require.Empty(t, problems("plain", func(s *carrier.Shipment) { s.Return = true }))

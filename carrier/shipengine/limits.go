@@ -60,16 +60,7 @@ func (a *Adapter) Check(s carrier.Shipment) []carrier.FieldError {
 	// ShipEngine silently replaces a carrier's packaging in a multi-package shipment.
 	p.NotWithPieces(s, s.Packaging != "" && !strings.EqualFold(s.Packaging, "package"), "/packaging")
 	p.Unless(s.Customs != nil || !touchesMexico(s), "/customs", "is required: parcels in Mexico need a description of their contents")
-	p.Unless(!needsSenderPhone(s) || limits.PlainPhone(s.ShipFrom.Phone) != "", "/ship_from/phone", limits.PhoneRequired)
-	p.Unless(s.ReturnAddress == nil || limits.PlainPhone(s.ReturnAddress.Phone) != "", "/return_address/phone", limits.PhoneRequired)
 	return p
-}
-
-// needsSenderPhone is true for the purchase of an outbound label. The rule is not in ShipEngine's specification, so
-// ShipEngine decides about quotes and about returns, whose sender is a customer. The catalog checks default_ship_from
-// without a recipient, and must keep loading a file whose sender has no phone number.
-func needsSenderPhone(s carrier.Shipment) bool {
-	return s.ShipTo != (carrier.Address{}) && !s.QuoteOnly && !s.Return
 }
 
 func touchesMexico(s carrier.Shipment) bool {

@@ -20,9 +20,6 @@ var (
 	phonePunctuation = strings.NewReplacer(" ", "", "-", "", ".", "", "(", "", ")", "", "/", "")
 )
 
-// PhoneRequired is the problem of an address that lacks a phone number.
-const PhoneRequired = "is required by this carrier; give one, or set fallback_phone for the account"
-
 // checkAddress checks an address. With areaOnly it needs only a country and a postal code, or a city where the country
 // has no postal codes. Whatever else it has is checked all the same.
 func checkAddress(l carrier.AddressLimits, a carrier.Address, areaOnly bool) Problems {
@@ -101,7 +98,7 @@ func FitsStreet2(text string, l carrier.AddressLimits) bool {
 func (p *Problems) phone(l carrier.AddressLimits, a carrier.Address) {
 	switch phone := PlainPhone(a.Phone); {
 	case phone == "":
-		p.Unless(!l.NeedsPhone, "/phone", PhoneRequired)
+		p.Unless(!l.NeedsPhone, "/phone", "is required by this carrier; give one, or set fallback_phone for the account")
 	case !l.DigitsOnly:
 		p.text("/phone", a.Phone, l.Phone)
 	case slices.Contains(NorthAmerica, a.Country) || geo.IsTerritory(a.Country):

@@ -87,6 +87,9 @@ func (c doctorCommand) checkCarriers(p *command.Process, r *report) *catalog.Cat
 			err = errors.New(carrier.Sanitise(err.Error()))
 		}
 		r.check("carrier "+name, err, remedy)
+		if mayMissPhone(carriers, name) {
+			r.warn("sender at "+name, missingPhone, missingPhoneRemedy)
+		}
 	}
 	return carriers
 }

@@ -121,7 +121,7 @@ func (c *initCommand) askSender(ask answerer) error {
 		field("City", "--sender-city", &s.City),
 		field("State or province", "--sender-state", &s.State).requiredIf(northAmerica),
 		field("Postal code", "--sender-postal-code", &s.PostalCode).requiredIf(northAmerica),
-		field("Phone", "--sender-phone", &s.Phone).requiredIf(slices.Contains([]string{"easyship", "fedex", "shipengine"}, c.Account.Kind)),
+		field("Phone", "--sender-phone", &s.Phone).requiredIf(c.Account.Kind == "easyship" || c.Account.Kind == "fedex"),
 		field("Email", "--sender-email", &s.Email).requiredIf(c.Account.Kind == "easyship")); err != nil || s.Country == "US" {
 		return err
 	}

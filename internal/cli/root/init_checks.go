@@ -89,8 +89,11 @@ func (c *initCommand) judgeProbe(p *command.Process, err error) error {
 	return nil
 }
 
-func (c *initCommand) checkSender(*command.Process) error {
-	_, err := c.loadCarriers()
+func (c *initCommand) checkSender(p *command.Process) error {
+	carriers, err := c.loadCarriers()
+	if err == nil && mayMissPhone(carriers, carriers.DefaultCarrier) {
+		fmt.Fprintf(p.Stderr, "warning: %s. %s\n", missingPhone, missingPhoneRemedy)
+	}
 	return err
 }
 

@@ -54,18 +54,25 @@ func buyPrintedOrder(t *testing.T, dir, account, out string) {
 	require.Regexp(t, `purchase +ok`, runWith(t, settingsIn(t, dir), 0, "carriers", "verify", account, "--order", path, "--production"))
 }
 
-func TestShipEngineNeedsAPhone(t *testing.T) {
+func TestAMissingPhoneIsAWarningAtShipEngine(t *testing.T) {
 	t.Parallel()
 	dir, env := t.TempDir(), map[string]string{"DATABASE_URL": testdb.URL(t), "SHIPENGINE_API_KEY": "key"}
 	args := []string{"init", dir, "--carrier=shipengine", "--account=A", "--option=carrier_id=se-1", "--base-url", simulator(t, "") + "/shipengine/v1"}
-	require.Contains(t, runWith(t, env, 1, args...), "--sender-phone")
+	require.Contains(t, runWith(t, env, 0, append(args, senderFlags[:5]...)...), "warning: "+missingPhone)
 
-	runWith(t, env, 0, append(args, senderFlags...)...)
 	path := filepath.Join(dir, carriersFile)
 	content, err := os.ReadFile(path)
 	require.NoError(t, err)
-	require.NoError(t, os.WriteFile(path, regexp.MustCompile(`.*phone:.*`).ReplaceAll(content, nil), 0o600))
-	require.Contains(t, runWith(t, settingsIn(t, dir), 1, "carriers", "verify", "shipengine"), "/ship_from/phone is required")
+	doctor := func(line, added string) string {
+		require.NoError(t, os.WriteFile(path, regexp.MustCompile(`(?m)^( +)`+line+`.*`).ReplaceAll(content, []byte("$0\n${1}"+added)), 0o600))
+		return runWith(t, map[string]string{"WAYBILL_CARRIERS": path, "SHIPENGINE_API_KEY": "key"}, 1, "doctor") // It has no database.
+	}
+	require.Contains(t, doctor("city:", ""), "warn  sender at shipengine: "+missingPhone)
+	for line, remedy := range map[string]string{"city:": "phone: 617 555 0100", "kind:": "fallback_phone: 617 555 0100"} {
+		report := doctor(line, remedy)
+		require.Contains(t, report, "ok    carrier shipengine")
+		require.NotContains(t, report, missingPhone)
+	}
 }
 
 // Easyship uses the production path, because its sandbox allows only six requests a minute.
