@@ -47,7 +47,7 @@ func (s *Endpoints) redeliver(
 		var changed int64
 		err = tx.QueryRow(ctx, `
 			WITH matched AS (
-				SELECT event_id AS id, row_number() OVER (ORDER BY occurred_at) AS n
+				SELECT event_id AS id, row_number() OVER (ORDER BY occurred_at, event_id) AS n
 				FROM webhook_deliveries WHERE endpoint_id = $1 AND `+condition+`
 					-- An event is built from its intent.
 					AND NOT EXISTS (SELECT FROM archived_orders AS a WHERE a.intent_id = webhook_deliveries.intent_id OFFSET 0)

@@ -46,7 +46,7 @@ func readCharges(ctx context.Context, tx pgx.Tx, lines string, labelID uuid.UUID
 		JOIN invoice_files AS f ON f.file_id = c.file_id
 		WHERE l.label_id = $1
 			AND (SELECT withdrawn FROM invoice_withdrawals WHERE sha256 = f.sha256 ORDER BY withdrawal_id DESC LIMIT 1) IS NOT TRUE
-		ORDER BY i.invoice_date, c.invoice_id, c.row_no
+		ORDER BY i.invoice_date, c.invoice_id, c.row_no, c.cents
 		LIMIT 200`, labelID)
 	return pgx.CollectRows(rows, pgx.RowToStructByPos[Charge])
 }

@@ -80,7 +80,7 @@ const creditsQuery = `
 	SELECT c.*, coalesce(allocated, 0), coalesce(rebate, 0), coalesce(automatic, 0)
 	FROM credits c LEFT JOIN sums USING (credit_id)
 	WHERE $1 IN ('', carrier) AND $2 IN ('', credit_id)
-	ORDER BY invoice_date, invoice_no, credit_id`
+	ORDER BY invoice_date, length(invoice_no), invoice_no COLLATE "C", length(credit_id), credit_id COLLATE "C"`
 
 // Credits returns the credits that match, oldest first.
 func (s *Store) Credits(ctx context.Context, f CreditFilter) ([]AccountCredit, error) {

@@ -61,8 +61,8 @@ func (s *Store) storedFiles(ctx context.Context, having string, limit *int, args
 		SELECT f.*, w.withdrawn IS TRUE AS withdrawn, w.recorded_at AS changed_at,
 			coalesce(w.actor, '') AS actor, coalesce(w.why, '') AS why,
 			ARRAY(
-				SELECT DISTINCT invoice_no FROM invoices i JOIN invoice_files o USING (file_id)
-				WHERE o.sha256 = f.sha256 AND NOT o.superseded ORDER BY 1 LIMIT 10
+				SELECT invoice_no FROM invoices i JOIN invoice_files o USING (file_id)
+				WHERE o.sha256 = f.sha256 AND NOT o.superseded GROUP BY 1 ORDER BY length(invoice_no), 1 LIMIT 10
 			) AS invoices
 		FROM (
 			SELECT f.sha256, min(f.file_id) AS first_id, min(f.name) AS name, max(f.format) AS format,

@@ -8,6 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/platform/serial"
 	"waybill/reconcile"
 	"waybill/reconcile/internal/record"
 	"waybill/reconcile/invoice"
@@ -156,7 +157,7 @@ func (s *Store) settledInvoices(ctx context.Context, f InvoiceFilter) ([]Invoice
 		i := &all[n]
 		i.PayCents, i.HoldCents, i.PaidCents, i.CreditAppliedCents, i.ToPayCents = p.Approved(), p.Held, p.Paid, p.CreditApplied, p.Owed()
 	}
-	slices.SortFunc(all, func(a, b Invoice) int { return cmp.Or(cmp.Compare(b.Date, a.Date), cmp.Compare(b.id, a.id)) })
+	slices.SortFunc(all, func(a, b Invoice) int { return cmp.Or(cmp.Compare(b.Date, a.Date), serial.Compare(b.id, a.id)) })
 	return slices.DeleteFunc(all, func(i Invoice) bool { return !f.matches(i) }), offsets, nil
 }
 
@@ -189,7 +190,7 @@ func (s *Store) InvoicesWithTotals(ctx context.Context, f InvoiceFilter) (Page[I
 	}
 	totals := slices.SortedFunc(maps.Values(byCurrency), func(a, b InvoiceTotal) int { return cmp.Compare(a.Currency, b.Currency) })
 	rest := slices.DeleteFunc(all, func(i Invoice) bool {
-		return after.id != "" && cmp.Or(cmp.Compare(int64(i.Date), after.key), cmp.Compare(i.id, after.id)) >= 0
+		return after.id != "" && cmp.Or(cmp.Compare(int64(i.Date), after.key), serial.Compare(i.id, after.id)) >= 0
 	})
 	return pageOf(rest, f.Paging, func(i Invoice) cursor { return cursor{"invoices", int64(i.Date), i.id} }), totals, err
 }

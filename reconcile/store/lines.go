@@ -120,10 +120,10 @@ func readLines(ctx context.Context, tx pgx.Tx, lines string, d record.InvoiceDet
 			SELECT * FROM `+lines+` s
 			WHERE invoice_id = ANY ($1) AND ($2 OR NOT informative)
 				AND (invoice_id, row_no) NOT IN (SELECT invoice_id, unnest(duplicate_rows) FROM reconcile_merges WHERE merge_key = $3)
-			ORDER BY file_id, row_no, line_no, cents
+			ORDER BY file_id, row_no, length(line_no), line_no, cents, kind, charge_text
 			OFFSET $4 LIMIT $5
 		) AS s
-		ORDER BY file_id, row_no, line_no, cents`, append([]any{d.Copies, d.Informative, d.MergeKey, q.offset, q.limit}, q.args...)...)
+		ORDER BY file_id, row_no, length(line_no), line_no, cents, kind, charge_text`, append([]any{d.Copies, d.Informative, d.MergeKey, q.offset, q.limit}, q.args...)...)
 	var l Line
 	_, err := pgx.ForEachRow(rows, []any{&l.File, &l.Row, &l.LineNo, &l.Kind, &l.TrackingNo, &l.Text, record.Date(&l.ShipDate), &l.Cents, q.target},
 		func() error { return each(l) })

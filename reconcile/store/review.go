@@ -108,7 +108,7 @@ func (s *Store) Review(ctx context.Context, f FindingFilter) (r Review, err erro
 		) AS causes
 		WINDOW grouped AS (PARTITION BY carrier, name)
 		ORDER BY carrier, sum(whole) OVER grouped DESC, sum(cents) OVER grouped DESC, name,
-			sum(cents) OVER (PARTITION BY carrier, name, cause) DESC, cause`, args)
+			sum(cents) OVER (PARTITION BY carrier, name, cause) DESC, cause, currency`, args)
 	var row GroupTally
 	var cause reconcile.Cause
 	var currency string

@@ -37,7 +37,7 @@ type History []Record
 // Load reads the history.
 func Load(ctx context.Context, db Querier) (History, error) {
 	rows, _ := db.Query(ctx, `
-		SELECT carrier, name, kind, fingerprint, settings, latest FROM account_names ORDER BY latest DESC, named_at DESC`)
+		SELECT carrier, name, kind, fingerprint, settings, latest FROM account_names ORDER BY latest DESC, named_at DESC, carrier, name`)
 	h, err := pgx.CollectRows(rows, pgx.RowToStructByPos[Record])
 	if err != nil {
 		return nil, fmt.Errorf("reading the names of carrier accounts: %w", err)

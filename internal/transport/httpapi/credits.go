@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"waybill/internal/contract/problem"
+	"waybill/internal/platform/serial"
 	"waybill/reconcile/store"
 )
 
@@ -80,9 +81,12 @@ func pageOfCredits(credits []store.AccountCredit, p store.Paging) (page store.Pa
 	if err != nil || p.Cursor != "" && !strings.HasPrefix(string(after), prefix) {
 		return page, problem.Refuse(problem.InvalidRequest, "The cursor is not from this list.")
 	}
-	page.Items = slices.DeleteFunc(credits, func(c store.AccountCredit) bool { return position(c) <= string(after) })
+	date, id, _ := strings.Cut(strings.TrimPrefix(string(after), prefix), " ")
+	page.Items = slices.DeleteFunc(credits, func(c store.AccountCredit) bool {
+		return cmp.Or(cmp.Compare(c.Date.String(), date), serial.Compare(c.ID, id)) <= 0
+	})
 	slices.SortFunc(page.Items, func(a, b store.AccountCredit) int {
-		return cmp.Or(cmp.Compare(a.Date, b.Date), cmp.Compare(a.ID, b.ID))
+		return cmp.Or(cmp.Compare(a.Date, b.Date), serial.Compare(a.ID, b.ID))
 	})
 	if len(page.Items) > p.Limit {
 		page.Items, page.Next = page.Items[:p.Limit], cursorEncoding.EncodeToString([]byte(position(page.Items[p.Limit-1])))

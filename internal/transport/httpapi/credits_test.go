@@ -14,6 +14,7 @@ import (
 
 	"waybill/internal/contract/problem"
 	"waybill/internal/finance"
+	"waybill/reconcile/store"
 )
 
 // change sends a PUT request with an actor and a reason. The changes are those of edit.
@@ -220,4 +221,25 @@ func TestDisputeCharge(t *testing.T) {
 	b.requireInvoice(t, "9", `{"hold_cents": 400, "to_pay_cents": 1100}`)
 	b.change(t, path, "line_no", `"1"`).requireJSON(t, http.StatusCreated, `{"held": {"cents": 1000}}`)
 	b.get(t, findingsPath+"?state=disputed&kind=disputed_charge").requireJSON(t, http.StatusOK, `{"findings": [{"invoice_no": "9"}]}`)
+}
+
+func TestCreditsAreInNumericOrderAcrossPages(t *testing.T) {
+	t.Parallel()
+	var want []store.AccountCredit
+	for _, id := range []string{"C-9", "C-10", "C-99", "C-100", "C-073a2ae93371c44d52e2", "C-8"} {
+		var c store.AccountCredit
+		c.ID, c.Date = id, 20_000
+		want = append(want, c)
+	}
+	want[len(want)-1].Date++
+	for limit := 1; limit <= len(want); limit++ {
+		paging := store.Paging{Limit: limit}
+		for chunk := range slices.Chunk(want, limit) {
+			page, err := pageOfCredits(slices.Concat(want[3:], want[:3]), paging)
+			require.NoError(t, err)
+			require.Equal(t, chunk, page.Items)
+			paging.Cursor = page.Next
+		}
+		require.Empty(t, paging.Cursor)
+	}
 }

@@ -54,7 +54,7 @@ func (s Store) Risks(ctx context.Context, period time.Duration) ([]Risk, error) 
 			count(*) FILTER (WHERE EXISTS (
 				SELECT FROM all_labels AS l WHERE l.intent_id = r.intent_id AND l.tracking_no = r.tracking_no AND l.voided_at IS NOT NULL
 			)) AS voided,
-			(array_agg(r.tracking_no ORDER BY r.risked_at DESC) FILTER (WHERE r.tracking_no IS NOT NULL AND NOT EXISTS (
+			(array_agg(r.tracking_no ORDER BY r.risked_at DESC, r.tracking_no) FILTER (WHERE r.tracking_no IS NOT NULL AND NOT EXISTS (
 				SELECT FROM all_labels AS l WHERE l.intent_id = r.intent_id AND l.tracking_no = r.tracking_no
 			)))[:100] AS kept,
 			coalesce(min(b.cents), 0)::bigint AS billed_cents, coalesce(min(b.credited), 0)::bigint AS credited_cents

@@ -113,7 +113,7 @@ func (v *view) queueLabels(batch *pgx.Batch, withIDs bool) {
 		FROM all_manifest_labels
 		WHERE manifest_id = $3 AND ($1 OR caller_id = $2)
 		GROUP BY 1, 2, 3
-		ORDER BY 3, 2`, v.scope.All, v.scope.CallerID, v.ID, withIDs,
+		ORDER BY 3, 2, 1`, v.scope.All, v.scope.CallerID, v.ID, withIDs,
 	).Query(func(rows pgx.Rows) error {
 		var batchID uuid.UUID
 		var formNo, n int

@@ -175,7 +175,7 @@ func ReadStatus(ctx context.Context, db *pgxpool.Pool) (Status, error) {
 
 func readDetails(ctx context.Context, db *pgxpool.Pool, id int64, s *Status) (err error) {
 	rows, _ := db.Query(ctx, `
-		SELECT coalesce(caller_id, ''), declared_by, declared_at FROM recovery_declarations WHERE recovery_id = $1 ORDER BY declared_at`, id)
+		SELECT coalesce(caller_id, ''), declared_by, declared_at FROM recovery_declarations WHERE recovery_id = $1 ORDER BY declared_at, caller_id`, id)
 	if s.Declarations, err = pgx.CollectRows(rows, pgx.RowToStructByPos[Declaration]); err != nil {
 		return err
 	}
@@ -240,7 +240,7 @@ func readProblems(ctx context.Context, db *pgxpool.Pool, id int64, s *Status) er
 		)
 		SELECT `+selected.SQL()+`
 		FROM problems AS p JOIN label_intents AS i USING (intent_id)
-		ORDER BY i.created_at, i.intent_id, p.label_version
+		ORDER BY i.created_at, i.intent_id, p.label_version, p.parcel_no, p.kind
 		LIMIT $2`, id, MaxProblems, string(Unclaimed), string(Unchecked), string(Duplicate))
 	err := selected.ForEach(rows, func() error {
 		s.Problems = append(s.Problems, p)
