@@ -161,3 +161,25 @@ func TestAPanicIsNotSwallowed(t *testing.T) {
 type crash struct{}
 
 func (crash) Run(*command.Process) error { panic("crash") }
+
+func TestAMissingSettingNamesACommandThatReadsTheFile(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct{ parent, database, args, want string }{
+		{"waybill", "", "serve", "or run this command in the folder"},
+		{"", "", "serve", `or run "waybill api serve" in the folder`},
+		{"", "postgres://", "serve", `or unset DATABASE_URL and run "waybill api serve" in the folder`},
+		{"waybill", "", "serve --database-url=postgres://", "waybill.env, without --database-url."},
+	} {
+		var cli struct {
+			Serve struct {
+				DatabaseURL string `env:"DATABASE_URL"`
+				Carriers    string `env:"WAYBILL_CARRIERS" required:""`
+			} `cmd:""`
+		}
+		var out bytes.Buffer
+		getenv := func(name string) string { return map[string]string{"DATABASE_URL": tt.database}[name] }
+		p := &command.Process{Ctx: command.WithParent(t.Context(), tt.parent), Getenv: getenv, Stderr: &out}
+		require.Equal(t, command.Usage, command.Run(p, "api", "", &cli, strings.Fields(tt.args)))
+		require.Contains(t, out.String(), tt.want)
+	}
+}

@@ -58,10 +58,27 @@ func (e environment) missing(parsed *kong.Context) string {
 	var advice strings.Builder
 	for _, flag := range parsed.Flags() {
 		if names := e.names[flag.Value]; flag.Required && !flag.Set && len(names) > 0 {
-			fmt.Fprintf(&advice, "Set %s, or run this command in the folder where \"waybill init\" wrote waybill.env.\n", names[0])
+			fmt.Fprintf(&advice, "Set %s, or %s.\n", names[0], e.useEnvFile(parsed))
 		}
 	}
 	return advice.String()
+}
+
+// useEnvFile says how to run a command with the settings in waybill.env. Only the waybill program reads that file, and
+// only if no database is given.
+func (e environment) useEnvFile(parsed *kong.Context) string {
+	command := "this command"
+	if path := strings.Fields(parsed.Selected().FullPath()); path[0] != "waybill" {
+		command = `"waybill ` + strings.Join(path, " ") + `"`
+	}
+	advice := "run " + command + ` in the folder where "waybill init" wrote waybill.env`
+	if slices.ContainsFunc(parsed.Args, func(arg string) bool { return strings.HasPrefix(arg, "--database-url") }) {
+		advice += ", without --database-url"
+	}
+	if e.getenv("DATABASE_URL") != "" {
+		advice = "unset DATABASE_URL and " + advice
+	}
+	return advice
 }
 
 // variableError says that a variable's value does not have its flag's type. It omits a value that may be a secret.
