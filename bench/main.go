@@ -3,8 +3,8 @@
 // because what the service is compared with is none of its dependencies.
 //
 // The carrier takes 750 to 1,250 ms, uses TLS and returns 25 KB documents that cannot be compressed. The light profile
-// has 50 to 80 ms, no TLS and 609 bytes. Settings are the defaults, except for the limits on one caller's rate and, in the
-// part waiting, on waiting callers and concurrent calls. Orders have no price limit, which would add a quote.
+// has 50 to 80 ms, no TLS and 609 bytes. Settings are the defaults, except for the limits on one caller's rate.
+// Orders have no price limit, which would add a quote.
 //
 // Added latency starts when an order is due, so a stalled client counts. The carrier records when it received and responded
 // to each request, and that time is subtracted. Each rate is measured after a warm-up at the same rate. A burst has 256

@@ -10,16 +10,13 @@ import (
 
 // settings are the command line.
 type settings struct {
-	Only     []string          `placeholder:"PART,…" help:"Run these parts alone, e.g. capacity, dispatch or dispatch/wave."`
+	Only     []string          `placeholder:"PART,…" help:"Run these parts alone, e.g. capacity, release or release/peak."`
 	Duration time.Duration     `default:"10s" help:"How long each load lasts, where nothing else is said (default ${default})."`
 	Rate     float64           `default:"2000" help:"Orders a second of part peak (default ${default})."`
 	Peak     time.Duration     `default:"1m" help:"How long part peak lasts (default ${default})."`
 	Labels   int64             `default:"1000000" help:"Labels that part console stores (default ${default})."`
 	History  int64             `default:"100000" help:"Past orders of the parts history/archive and history/growth (default ${default})."`
 	Keys     int64             `default:"300000" help:"Completed keys that part growth stores (default ${default})."`
-	Backlog  int64             `default:"50000" help:"The smaller backlog of part backlog (default ${default})."`
-	Wave     time.Duration     `default:"130s" help:"How long part dispatch/wave watches its wave (default ${default})."`
-	Held     int               `default:"100000" help:"Orders that part dispatch/held keeps on a paused account (default ${default})."`
 	Clients  int               `default:"256" help:"Clients of the loads in a closed loop (default ${default}): more than 512 may be refused where the machine is slow."`
 	Bin      string            `default:"bin" help:"Folder of the programs to measure (default ${default})."`
 	Against  string            `placeholder:"DIR" help:"The programs that the parts release/… compare with. make bench names the previous release."`
@@ -44,17 +41,14 @@ func (s settings) Validate() error {
 	if s.Labels < 2000 {
 		return errors.New("--labels must be at least 2000")
 	}
-	if s.Wave < time.Second || s.Wave > 15*time.Minute {
-		return errors.New("--wave must be from 1s to 15m, so that the wave outlasts it")
-	}
 	if s.History < 1000 {
 		return errors.New("--history must be at least 1000")
 	}
 	if s.Idle < time.Second {
 		return errors.New("--idle must be at least 1s")
 	}
-	if s.Held < 1 || s.Turns < 1 {
-		return errors.New("--held and --turns must be at least 1")
+	if s.Turns < 1 {
+		return errors.New("--turns must be at least 1")
 	}
 	if s.Duration < time.Second || s.Peak < time.Second || s.Rate < 1 || s.Clients < 1 || s.Keys < 1 {
 		return errors.New("--duration, --peak, --rate, --clients and --keys: a second, or one, is the least")

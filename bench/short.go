@@ -25,9 +25,9 @@ const (
 
 // shortened replaces the sizes and durations with those of the short form.
 func (s settings) shortened() settings {
-	s.Duration, s.Peak, s.Wave, s.Idle = 200*time.Millisecond, time.Second, 2*time.Second, time.Second
+	s.Duration, s.Peak, s.Idle = 200*time.Millisecond, time.Second, time.Second
 	s.Rate, s.Clients, s.Turns, s.TrackLatency = shortRate, 2, 1, 10*time.Millisecond
-	s.Labels, s.History, s.Keys, s.Backlog, s.Held = 2000, 200, 1000, 20, 50
+	s.Labels, s.History, s.Keys = 2000, 200, 1000
 	return s
 }
 

@@ -154,8 +154,7 @@ func (s *stack) restWhileTracking(c *trackingCase) error {
 	if err := s.restartTracking(c.budget, c.gap); err != nil {
 		return err
 	}
-	w := warehouse{stack: s, workers: []*program{s.worker}}
-	cpu, err := w.restingCPU(s.run.settings.Duration/2, s.run.settings.Duration)
+	cpu, err := s.restingCPU(s.run.settings.Duration/2, s.run.settings.Duration)
 	s.run.report.add(figure{What: c.name + ": CPU of the worker and Postgres without orders", Value: cpu, Unit: "% core"})
 	return err
 }

@@ -14,7 +14,6 @@ import (
 	"os"
 	"os/signal"
 	"strings"
-	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -45,9 +44,6 @@ type carrier struct {
 	url             string
 	caller          *caller
 	journal         *journal
-
-	// hurried is true while purchases take no time.
-	hurried atomic.Bool
 }
 
 func (c *carrier) serve(certificate string) error {
@@ -83,9 +79,6 @@ func (c *carrier) serve(certificate string) error {
 // control serves the benchmark itself.
 func (c *carrier) control(ctx *fasthttp.RequestCtx) {
 	switch string(ctx.Path()) {
-	case "/hurry":
-		c.hurried.Store(ctx.QueryArgs().GetBool("on"))
-		ctx.SetBodyString("null")
 	case "/sales":
 		c.journal.reportSales(ctx)
 	case "/requests":
@@ -101,9 +94,6 @@ const downloadLatency = 100 * time.Millisecond
 func (c *carrier) handle(ctx *fasthttp.RequestCtx) {
 	ctx.SetContentType("application/json")
 	latency := c.latency + rand.N(c.spread+1)
-	if c.hurried.Load() {
-		latency = 0
-	}
 	switch path := string(ctx.Path()); {
 	case path == "/labels":
 		time.Sleep(latency)
