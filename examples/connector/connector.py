@@ -1,5 +1,7 @@
 """A Waybill connector for ShipEngine. README.md explains each part."""
 
+from __future__ import annotations
+
 import hmac
 import json
 import os

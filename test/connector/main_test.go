@@ -44,7 +44,8 @@ func start(t *testing.T) *chain {
 	t.Helper()
 	dir := t.TempDir()
 	r := &chain{addr: rig.FreeAddr(t)}
-	var err error
+	python, err := daemon.Ensure(t.Context(), t.Output(), "python3", "python3")
+	require.NoError(t, err)
 	r.sim, err = simserver.Open(simserver.Config{LedgerPath: filepath.Join(dir, "ledger"), Secret: apiKey, Now: time.Now})
 	require.NoError(t, err)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
@@ -60,7 +61,7 @@ func start(t *testing.T) *chain {
 	r.process = rig.Launcher{Env: []string{
 		"CONNECTOR_ADDR=" + r.addr, "CONNECTOR_SECRET=" + secret,
 		"SHIPENGINE_URL=" + server.URL + "/shipengine/v1", "SHIPENGINE_API_KEY=" + apiKey, "SHIPENGINE_CARRIER_ID=se-1",
-	}}.Start(t, "python3", filepath.Join(example, "connector.py"))
+	}}.Start(t, python, filepath.Join(example, "connector.py"))
 	_, err = r.process.AwaitLine(t.Context(), "listening on")
 	require.NoError(t, err)
 	t.Cleanup(func() {

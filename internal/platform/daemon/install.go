@@ -2,16 +2,19 @@ package daemon
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"syscall"
 )
 
-// Package is a program's package, under the names that each package manager uses.
+// Package is a program's package, under the names that each package manager uses. zypper shares the names
+// of dnf, and pacman those of apk.
 type Package struct {
 	What                    string // for messages
 	Apt, DNF, APK, Homebrew string
@@ -34,30 +37,40 @@ func (p Package) managers() []manager {
 		},
 		{program: "dnf", root: true, command: []string{"dnf", "install", "-y", p.DNF}},
 		{program: "apk", root: true, command: []string{"apk", "add", p.APK}},
+		{program: "zypper", root: true, command: []string{"zypper", "install", "-y", p.DNF}},
+		{program: "pacman", root: true, command: []string{"pacman", "-S", "--needed", "--noconfirm", p.APK}},
 		{program: "brew", command: []string{"brew", "install", p.Homebrew}},
 	}
 }
 
-// available picks this machine's package manager.
+// permitted reports whether this user may install with the manager.
+func (m manager) permitted() bool { return !m.root || os.Geteuid() == 0 }
+
+// usable reports whether this user can get a package from the manager, either installed or unpacked.
+func (m manager) usable() bool { return m.permitted() || m.program == "apt-get" }
+
+// available picks one of this machine's package managers, and prefers one that this user can use.
 func (p Package) available() (manager, bool) {
-	for _, m := range p.managers() {
-		if _, err := exec.LookPath(m.program); err == nil {
-			return m, true
-		}
+	present := slices.DeleteFunc(p.managers(), func(m manager) bool {
+		_, err := exec.LookPath(m.program)
+		return err != nil
+	})
+	if len(present) == 0 {
+		return manager{}, false
 	}
-	return manager{}, false
+	return present[max(0, slices.IndexFunc(present, manager.usable))], true
 }
 
 // missing returns an error with the installation command.
 func (p Package) missing() error {
 	m, ok := p.available()
 	if !ok {
-		return fmt.Errorf("%s is needed, and no package manager was found to install it with: "+
-			"install it by hand and put it on the PATH", p.What)
+		return fmt.Errorf("%s is needed, and no package manager was found: put it on the PATH, "+
+			"or get Homebrew from https://brew.sh and run `brew install %s`", p.What, p.Homebrew)
 	}
 	var commands []string
 	for _, argv := range append(m.prepare, m.command) {
-		if m.root && os.Geteuid() != 0 {
+		if !m.permitted() {
 			argv = append([]string{"sudo"}, argv...)
 		}
 		commands = append(commands, strings.Join(argv, " "))
@@ -69,17 +82,20 @@ func (p Package) missing() error {
 // Ensure returns the path of a program, installing it if necessary. Its package has the program's
 // name, except on Debian.
 func Ensure(ctx context.Context, log io.Writer, program, debian string) (string, error) {
-	return Package{program, debian, program, program, program}.Ensure(ctx, log, func() (string, bool) {
-		path, err := exec.LookPath(program)
-		if err != nil {
-			path, err = exec.LookPath("/usr/sbin/" + program) // Not on an ordinary user's PATH.
+	p := Package{program, debian, program, program, program}
+	return p.Ensure(ctx, log, func() (string, bool) {
+		// An ordinary user's PATH lacks /usr/sbin.
+		for _, dir := range []string{"", "/usr/sbin", p.UnpackedBin()} {
+			if path, err := exec.LookPath(filepath.Join(dir, program)); err == nil {
+				return path, true
+			}
 		}
-		return path, err == nil
+		return "", false
 	})
 }
 
-// Ensure returns the path that find reports, installing the package if necessary. Without the right to
-// install, the error gives the command to run.
+// Ensure returns the path that find reports, installing the package if necessary. Without root, it unpacks a Debian
+// package instead, so find must also look in [Package.UnpackedBin]. If it can do neither, the error gives the command to run.
 func (p Package) Ensure(ctx context.Context, log io.Writer, find func() (string, bool)) (string, error) {
 	if path, ok := find(); ok {
 		return path, nil
@@ -88,7 +104,7 @@ func (p Package) Ensure(ctx context.Context, log io.Writer, find func() (string,
 		return "", err // The search may have been cut short.
 	}
 	m, ok := p.available()
-	if !ok || m.root && os.Geteuid() != 0 {
+	if !ok || !m.usable() {
 		return "", p.missing()
 	}
 	unlock, err := lockInstall()
@@ -100,13 +116,18 @@ func (p Package) Ensure(ctx context.Context, log io.Writer, find func() (string,
 	if path, ok := find(); ok {
 		return path, nil
 	}
-	if err := m.install(ctx, p.What, log); err != nil {
+	if m.permitted() {
+		err = m.install(ctx, p.What, log)
+	} else if err = p.unpack(ctx, log); err != nil && ctx.Err() == nil {
+		err = errors.Join(err, p.missing())
+	}
+	if err != nil {
 		return "", err
 	}
 	if path, ok := find(); ok {
 		return path, nil
 	}
-	return "", p.missing()
+	return "", fmt.Errorf("%s is needed, but the package from %s does not provide it: install it from another source, and put it on the PATH", p.What, m.program)
 }
 
 // install runs the package manager. The caller holds the installation lock.
@@ -132,7 +153,7 @@ func (m manager) install(ctx context.Context, what string, log io.Writer) error 
 
 // lockInstall serialises installations, because not every package manager waits for its own lock.
 func lockInstall() (unlock func(), err error) {
-	path := filepath.Join(os.TempDir(), "waybill-install.lock")
+	path := filepath.Join(os.TempDir(), fmt.Sprintf("waybill-install-%d.lock", os.Geteuid()))
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR|syscall.O_NOFOLLOW, 0o600)
 	if err != nil {
 		return nil, fmt.Errorf("opening the installation lock: %w", err)

@@ -2,6 +2,7 @@ package pgcluster
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -17,6 +18,11 @@ import (
 // oldest is the oldest Postgres that the service supports.
 const oldest = 14
 
+var serverPackage = daemon.Package{
+	What: fmt.Sprintf("a PostgreSQL server of version %d or later", oldest),
+	Apt:  "postgresql", DNF: "postgresql-server", APK: "postgresql", Homebrew: "postgresql@17",
+}
+
 // BinDir returns the folder of the newest installed server's programs, after installing one
 // if there is none. WAYBILL_POSTGRES_BIN overrides the search.
 func BinDir(ctx context.Context, log io.Writer) (string, error) {
@@ -30,10 +36,12 @@ func BinDir(ctx context.Context, log io.Writer) (string, error) {
 		}
 		return filepath.Abs(dir)
 	}
-	server := daemon.Package{
-		What: "a PostgreSQL server", Apt: "postgresql", DNF: "postgresql-server", APK: "postgresql", Homebrew: "postgresql@17",
+	dir, err := serverPackage.Ensure(ctx, log, func() (string, bool) { return findServer(ctx) })
+	// Debian's server reads its time zones from this fixed path, so they cannot be unpacked beside it.
+	if _, missing := os.Stat("/usr/share/zoneinfo/UTC"); err == nil && dir == serverPackage.UnpackedBin() && missing != nil {
+		return "", errors.New("PostgreSQL needs the system's time zones: run `sudo apt-get update && sudo apt-get install -y tzdata`")
 	}
-	return server.Ensure(ctx, log, func() (string, bool) { return findServer(ctx) })
+	return dir, err
 }
 
 // findServer looks where distributions put Postgres; of several the newest wins.
@@ -71,6 +79,9 @@ func serverDirs(ctx context.Context) []string {
 	} {
 		matches, _ := filepath.Glob(pattern) // the only error is a malformed pattern
 		dirs = append(dirs, matches...)
+	}
+	if unpacked := serverPackage.UnpackedBin(); unpacked != "" {
+		dirs = append(dirs, unpacked)
 	}
 	return dirs
 }
