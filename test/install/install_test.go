@@ -43,16 +43,20 @@ func TestInstalled(t *testing.T) {
 		dpkg --compare-versions "$release" gt 0.0.99999+e7ae5a9f # Releases 0.2 to 0.4 counted their commits.
 		rm -rf checkout`, repository, runtime.GOARCH)
 
-	for _, method := range []string{"source", "deb"} {
+	t.Run("without root or Postgres", func(t *testing.T) {
+		t.Parallel()
+		testSetUp(t, filepath.Join(root, "bin/waybill"))
+	})
+	for method, pasteInto := range map[string][]string{"source": zsh, "deb": bash} {
 		t.Run("introduction from "+method, func(t *testing.T) {
 			t.Parallel()
-			testIntroduction(t, filepath.Join(root, method, "usr"))
+			testIntroduction(t, pasteInto, filepath.Join(root, method, "usr"))
 		})
 		t.Run(method, func(t *testing.T) {
 			t.Parallel()
 			prefix, dir := filepath.Join(root, method, "usr"), t.TempDir()
 			require.Contains(t, shell(t, dir, `"$1/bin/waybill" demo`, prefix), "checks passed")
-			startRun(t, dir, prefix)
+			guide := startRun(t, dir, prefix)
 			shell(t, dir, `. run/env; waybill doctor`)
 			require.Equal(t, "migrate\n", shell(t, dir, `. run/env; . "$1/share/bash-completion/completions/waybill"
 				COMP_WORDS=(waybill mi) COMP_CWORD=1; _waybill waybill mi; echo "${COMPREPLY[@]}"`, prefix))
@@ -60,21 +64,18 @@ func TestInstalled(t *testing.T) {
 				testClients(t, dir)
 			}
 			// The API guide says how to follow it without an installation.
-			guide := codeBlocks(t, readPage(t, "docs/integrators/api.md"), "bash")[1:]
+			examples := codeBlocks(t, readPage(t, "docs/integrators/api.md"), "bash")[1:]
 			require.Regexp(t, `(?s)"tracking_no":"SIM.*"cost_cents":645.*\^XA.*"from":"Reno"`,
-				shell(t, dir, ". run/env\n"+strings.ReplaceAll(strings.Join(guide, ""), "GroundAdvantage", "ground")))
-			runPage(t, dir, "docs/integrators/migrating.md")
-			runPage(t, dir, "docs/integrators/shipments.md")
-			runPage(t, dir, "docs/integrators/after-purchase.md")
-			runPage(t, dir, "docs/integrators/clients.md")
+				shell(t, dir, ". run/env\n"+strings.ReplaceAll(strings.Join(examples, ""), "GroundAdvantage", "ground")))
+			for _, name := range []string{"migrating", "shipments", "after-purchase", "clients"} {
+				page := "docs/integrators/" + name + ".md"
+				requireShown(t, page, openTerminal(t, pasteInto, dir).run(blocks(t, page, "bash")))
+			}
+			// The pages have used the printed order numbers.
+			printed := strings.ReplaceAll(strings.Join(regexp.MustCompile(`(?m)^  .*\n`).FindAllString(guide, -1), ""), "buy 100", "buy 9900")
+			require.Equal(t, 3, strings.Count(openTerminal(t, pasteInto, dir).run(printed), "201 Created"))
 		})
 	}
-}
-
-// runPage runs a page's bash blocks, and compares their output with its text blocks.
-func runPage(t *testing.T, dir, page string) {
-	t.Helper()
-	requireShown(t, page, shell(t, dir, blocks(t, page, "bash")))
 }
 
 // requireShown checks that every line of a page's text blocks appears in out, with "…" matching any text.
@@ -101,12 +102,15 @@ func testClients(t *testing.T, dir string) {
 	require.Equal(t, bought, shell(t, dir, `. run/env; python3 -c "$1"`, blocks(t, "docs/integrators/clients.md", "python")))
 }
 
-// startRun keeps "waybill run" running on free ports until the test ends.
-func startRun(t *testing.T, dir, prefix string) {
+// startRun keeps "waybill run" running on free ports until the test ends, and returns the guide that it prints.
+func startRun(t *testing.T, dir, prefix string) string {
 	t.Helper()
 	cmd := exec.CommandContext(t.Context(), filepath.Join(prefix, "bin/waybill"), "run", "--api-addr=127.0.0.1:0", "--grpc-addr=127.0.0.1:0",
 		"--api-admin-addr=127.0.0.1:0", "--worker-admin-addr=127.0.0.1:0", "--carrier-addr=127.0.0.1:0")
-	cmd.Dir, cmd.Stderr = dir, t.Output()
+	guide, err := os.Create(filepath.Join(t.TempDir(), "guide"))
+	require.NoError(t, err)
+	defer func() { require.NoError(t, guide.Close()) }()
+	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, guide, t.Output()
 	cmd.Env = append(cmd.Environ(), "DATABASE_URL=", "WAYBILL_CARRIERS=carriers.yaml")
 	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGINT) }
 	require.NoError(t, cmd.Start())
@@ -115,10 +119,8 @@ func startRun(t *testing.T, dir, prefix string) {
 		removeRunDatabase(t, dir)
 		require.Zero(t, cmd.ProcessState.ExitCode())
 	})
-	rig.Await(t, "waybill run has written run/env", func() bool {
-		env, _ := os.ReadFile(filepath.Join(dir, "run/env"))
-		return len(env) > 0
-	})
+	rig.Await(t, "waybill run has printed its guide", func() bool { return strings.Contains(readFile(t, guide.Name()), "Console:") })
+	return readFile(t, guide.Name())
 }
 
 // removeRunDatabase removes the data that "waybill run" keeps outside its folder when root runs it.

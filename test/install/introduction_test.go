@@ -32,9 +32,9 @@ type reader struct {
 // testIntroduction follows the README and the six introductory pages, in the order of the manual's index. It changes
 // only the ports, and uses the simulator as the pages describe. All pages share the same ports, so a program that one
 // page leaves running is in the way of the next, as it would be for a reader.
-func testIntroduction(t *testing.T, prefix string) {
+func testIntroduction(t *testing.T, shell []string, prefix string) {
 	t.Helper()
-	r := newReader(t, prefix)
+	r := newReader(t, shell, prefix)
 	steps := map[string]func(page string){
 		"getting-started.md": r.getStarted, "install.md": r.install, "carriers.md": r.connectAccount,
 		"api.md": r.followPage, "reconcile.md": r.followPage, "go-live.md": r.followPage,
@@ -42,6 +42,9 @@ func testIntroduction(t *testing.T, prefix string) {
 	pages := regexp.MustCompile(`(?m)^\| \d \| \[.*?\]\((.*?)\)`).FindAllStringSubmatch(readPage(t, "docs/README.md"), -1)
 	require.Len(t, pages, len(steps))
 
+	// TestInstalled runs the real targets.
+	pasted := r.run("make() { printf '<%s>' \"$@\"; }\n" + blocks(t, "README.md", "sh"))
+	require.Equal(t, "<demo><test><install><PREFIX="+os.Getenv("HOME")+"/.local>", pasted)
 	shown := strings.Join(strings.Fields(blocks(t, "README.md", "json")), "")
 	require.Regexp(t, strings.ReplaceAll(regexp.QuoteMeta(shown), "…", `[^"]+`), r.follow(readPage(t, "README.md")))
 	for _, page := range pages {
@@ -52,7 +55,7 @@ func testIntroduction(t *testing.T, prefix string) {
 	r.checkGuards()
 }
 
-func newReader(t *testing.T, prefix string) reader {
+func newReader(t *testing.T, shell []string, prefix string) reader {
 	t.Helper()
 	postgres, err := pgcluster.Start(t.Context(), pgcluster.Config{Durable: true, Log: t.Output()})
 	require.NoError(t, err)
@@ -61,7 +64,7 @@ func newReader(t *testing.T, prefix string) reader {
 		require.NoError(t, postgres.Close())
 		removeRunDatabase(t, dir)
 	})
-	term := openTerminal(t, dir, "PATH="+prefix+"/bin:"+os.Getenv("PATH"), "scratch="+t.TempDir(),
+	term := openTerminal(t, shell, dir, "PATH="+prefix+"/bin:"+os.Getenv("PATH"), "scratch="+t.TempDir(),
 		"WAYBILL_API_ADDR="+api, "CARRIERSIM_ADDR="+simulator, "WAYBILL_API_ADMIN_ADDR="+rig.FreeAddr(t), "WAYBILL_WORKER_ADMIN_ADDR="+rig.FreeAddr(t))
 	term.run("unset DATABASE_URL WAYBILL_CARRIERS")
 	return reader{term, postgres, strings.NewReplacer(
@@ -102,12 +105,12 @@ func (r reader) section(page, heading string) string {
 	return r.find(readPage(r.t, page), `(?s)\n## `+heading+`\n(.*?)(?:\n## |$)`)
 }
 
-// getStarted also compares each response's status with the one in the command's comment.
+// getStarted also compares each response's status with the one that the page states.
 func (r reader) getStarted(page string) {
 	out := r.follow(readPage(r.t, page))
 	requireShown(r.t, page, out)
-	status := regexp.MustCompile(`HTTP (\d+(?: or \d+)?)`)
-	want, got := status.FindAllStringSubmatch(blocks(r.t, page, "bash"), -1), status.FindAllStringSubmatch(out, -1)
+	status := regexp.MustCompile(`HTTP (\d+(?:., or \d+)?)`)
+	want, got := status.FindAllStringSubmatch(readPage(r.t, page), -1), status.FindAllStringSubmatch(out, -1)
 	require.Len(r.t, got, len(want), out)
 	for i := range want {
 		require.Contains(r.t, want[i][1], got[i][1], "request %d of:\n%s", i+1, out)

@@ -4,6 +4,7 @@ package install
 
 import (
 	"bufio"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -16,7 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// terminal is one bash process, which keeps its folder, variables and background jobs between commands.
+// terminal is one shell process, which keeps its folder, variables and background jobs between commands.
 // A command that fails ends the shell and fails the test.
 type terminal struct {
 	t      *testing.T
@@ -24,26 +25,35 @@ type terminal struct {
 	output *bufio.Reader
 }
 
-func openTerminal(t *testing.T, dir string, env ...string) *terminal {
+// zsh is interactive and reads no start-up file, so it parses its input as it does for a new user. Its other options only
+// turn off the line editor, the prompt and job control.
+var (
+	bash = strings.Fields("bash -eo pipefail")
+	zsh  = strings.Fields("env PS1= PS2= zsh -f -i -s -eo pipefail +o zle +o promptsp +o promptcr +o monitor +o bgnice")
+)
+
+func openTerminal(t *testing.T, shell []string, dir string, env ...string) *terminal {
 	t.Helper()
 	output, screen, err := os.Pipe()
 	require.NoError(t, err)
 	require.NoError(t, output.SetReadDeadline(time.Now().Add(10*time.Minute)))
-	cmd := exec.CommandContext(t.Context(), "bash", "-eo", "pipefail")
+	cmd := exec.CommandContext(t.Context(), shell[0], shell[1:]...)
+	cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true}
 	cmd.Dir, cmd.Stdout, cmd.Stderr = dir, screen, screen
 	cmd.Env = append(cmd.Environ(), env...)
-	cmd.Cancel, cmd.WaitDelay = func() error { return cmd.Process.Signal(syscall.SIGTERM) }, time.Minute
 	input, err := cmd.StdinPipe()
 	require.NoError(t, err)
+	// The process group has the shell and its jobs. An interactive shell ignores the signal, and ends with its input.
+	cmd.Cancel = func() error { return errors.Join(syscall.Kill(-cmd.Process.Pid, syscall.SIGTERM), input.Close()) }
+	cmd.WaitDelay = time.Minute
 	require.NoError(t, cmd.Start())
 	require.NoError(t, screen.Close())
 	t.Cleanup(func() {
-		_ = cmd.Wait() // It reports the cancelled context.
+		_ = cmd.Wait()                     // It reports the cancelled context.
+		_, _ = io.Copy(io.Discard, output) // The jobs keep it open until they have stopped.
 		require.NoError(t, output.Close())
 	})
-	term := &terminal{t, input, bufio.NewReader(output)}
-	term.run(`trap 'kill $(jobs -p) 2> /dev/null || true; wait' EXIT`)
-	return term
+	return &terminal{t, input, bufio.NewReader(output)}
 }
 
 // run enters commands, and returns what was printed until they ended.

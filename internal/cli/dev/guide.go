@@ -16,12 +16,13 @@ type guideValues struct {
 }
 
 var guideText = template.Must(template.New("guide").Funcs(template.FuncMap{"quote": shellQuote}).Parse(`
-Waybill is running at {{.API}}. Try these commands in this directory:
+Waybill is running at {{.API}}. In this directory, load its address and API key into your shell:
 
-  . {{quote .Dir}}/env    # sets WAYBILL_URL, WAYBILL_API_KEY, DATABASE_URL and more
+  . {{quote .Dir}}/env
   ask() { curl -sS -w '\n' -H "Authorization: Bearer $WAYBILL_API_KEY" "$@"; }
 
-  # Buy a label. The second call replays the response and buys nothing.
+Buy a label. The second call replays the response and buys nothing:
+
   buy() { ask -i "$WAYBILL_URL/v1/labels" -H "Idempotency-Key: label:example/$1:1:v1" -H 'Prefer: wait=20' \
     -H 'Content-Type: application/json' -d '{"shop": "example", "order_id": '"$1"', "parcel_no": 1, "service": "ground",
     "weight_g": 1450, "ship_to": {"name": "Ada Jones", "street1": "12 Elm Street", "city": "Portland",
@@ -29,7 +30,8 @@ Waybill is running at {{.API}}. Try these commands in this directory:
   buy 1001
   buy 1001
 
-  # Make the carrier charge and then drop the connection. Its ledger still shows one charge per order.
+Make the carrier charge and then drop the connection. Its ledger still shows one charge per order:
+
   curl -sS -w '\n' -X PUT "$CARRIERSIM_URL/_sim/faults" -d '{"rules": [{"fault": "reset_after_charge", "count": 2}]}'
   buy 1002
   curl -sS "$CARRIERSIM_URL/_sim/ledger"
