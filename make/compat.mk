@@ -1,17 +1,19 @@
-# The commits of releases 0.1 to 0.4, oldest first. Their programs, clients, configuration and data must keep working.
+# The commits of releases 0.1 to 0.5.0, oldest first. Their programs, clients, configuration and data must keep working.
 # Only the last one can run beside this build.
-RELEASES := d895741 65a87fb e30978c4 e7ae5a9f
+RELEASES := d895741 65a87fb e30978c4 e7ae5a9f 7c22a901
 RELEASE_TREES := $(RELEASES:%=$(CACHE)/release-%)
 
-# The first release is the baseline of lint.
-RELEASE := $(firstword $(RELEASES))
+# Without the history, the tests that need the previous release skip themselves.
+PREVIOUS_TREE := $(shell git cat-file -e $(lastword $(RELEASES)) 2>/dev/null && echo $(lastword $(RELEASE_TREES)))
+test-long chaos pgbouncer: $(PREVIOUS_TREE)
+test-long chaos pgbouncer: export PREVIOUS_RELEASE = $(PREVIOUS_TREE)
 
 APIDIFF_VERSION := v0.0.0-20261121134650-e1094eeca1b5
 OASDIFF_VERSION := v1.39.0
 APIDIFF := $(CACHE)/apidiff-$(APIDIFF_VERSION)/apidiff
 OASDIFF := $(CACHE)/oasdiff-$(OASDIFF_VERSION)/oasdiff
 
-compat: build seaweed $(RELEASE_TREES) $(APIDIFF) $(OASDIFF) $(GRPC_TOOLS) ## Upgrade from each release; compare its Go API, contracts and settings
+compat: build seaweed $(RELEASE_TREES) $(APIDIFF) $(OASDIFF) $(GRPC_TOOLS) ## Upgrade from each release; compare its behaviour, Go API, contracts and settings (RELEASES=)
 	RELEASE_TREES="$(RELEASE_TREES)" APIDIFF=$(APIDIFF) OASDIFF=$(OASDIFF) BUF=$(GRPC_TOOLS)/bin/buf \
 		$(WITH_POSTGRES) go test -vet=off -tags compat -count=1 -parallel 8 -timeout 30m -skip TestDrills $(TESTFLAGS) ./test/compat
 	RELEASE_TREES="$(RELEASE_TREES)" $(WITH_POSTGRES) go test -vet=off -tags compat -count=1 -run TestReleasedRoles ./test/e2e
@@ -19,7 +21,9 @@ compat: build seaweed $(RELEASE_TREES) $(APIDIFF) $(OASDIFF) $(GRPC_TOOLS) ## Up
 drills: build seaweed $(RELEASE_TREES) $(PG_PREFIX)/bin/postgres ## Rehearse restores, copies, upgrades, changes of settings and a wave after a quiet day
 	RELEASE_TREES="$(RELEASE_TREES)" UPGRADE_BIN=$(PG_PREFIX)/bin \
 		$(WITH_POSTGRES) go test -vet=off -tags compat -count=1 -parallel 7 -timeout 30m -run TestDrills $(TESTFLAGS) ./test/compat
+ifndef ALL_SUITES
 	$(WITH_POSTGRES) go test -vet=off -count=1 -run ReadsTheBacklog ./outbox ./internal/worker/riverpatch
+endif
 
 $(RELEASE_TREES): $(CACHE)/release-%:
 	@git cat-file -e $* || { echo "Commit $* is missing: run git fetch --unshallow" >&2; exit 1; }

@@ -39,7 +39,7 @@ func TestAcceptedOptionsReachEveryChoice(t *testing.T) {
 	t.Parallel()
 	set, s := startAllRoutes(t)
 	random, seen := rand.New(rand.NewPCG(73, 1)), map[string]bool{}
-	for range 2500 {
+	for range 5000 {
 		o := drawnOrder{ordertest.Draw(random)}
 		submission, _, err := s.prepare(Request{Body: []byte(o.Body(1001))}, s.Carriers, false)
 		if err != nil {

@@ -163,3 +163,37 @@ func (s *stack) journalSums(month string) map[string]int {
 	maps.DeleteFunc(sums, func(_ string, cents int) bool { return cents == 0 })
 	return sums
 }
+
+// testSharedAccountsAndDecisionsByCause upgrades after the release has matched invoices across shared billing accounts,
+// and a person has decided every finding by its cause. A full evaluation by this build must change nothing.
+func testSharedAccountsAndDecisionsByCause(t *testing.T, released string) {
+	s := newStack(t, released, startSimulator(t, simKind).carriersFile)
+	s.query(sharedAccountLabels)
+	night := []string{"nightly", "--config", writeSharedAccounts(t), "--as-of=2026-03-31", "--full"}
+	s.run(1, "reconcile", night...)
+	require.Empty(t, s.query(`SELECT kind FROM findings WHERE kind IN ('billed_no_label', 'never_billed')`))
+	decide := func(action, filter string) {
+		groups := strings.Fields(s.finance("findings groups " + filter))
+		s.finance(fmt.Sprintf("findings decide %s %s --digest=%s --actor=ann --why=reviewed", action, filter, groups[len(groups)-1]))
+	}
+	filters := s.query(`
+		SELECT DISTINCT format('--carrier=%s --cause=%s', carrier, cause) FROM findings WHERE severity <> 'info' AND cause <> '' ORDER BY 1`)
+	require.Greater(t, len(filters), 1, s.finance("findings groups"))
+	decide("dispute", filters[0])
+	for _, filter := range filters[1:] {
+		decide("ack", filter)
+	}
+	s.run(0, "reconcile", night...)
+	s.finance("payments record U2 --amount=25.00 --date=2026-03-20 --reference=ACH-1 --actor=ann", "close 2026-03 --actor=ann")
+	books := func() string {
+		return s.finance("findings list --state=all", "findings groups --state=disputed", "invoices", "disputes", "journal 2026-03 --detail")
+	}
+	before := books()
+
+	s.switchTo(current)
+	require.Equal(t, before, books())
+	s.run(0, "reconcile", night...)
+	require.Equal(t, before, books())
+	decide("reopen", filters[0]+" --state=disputed")
+	s.run(1, "reconcile", night...)
+}

@@ -71,6 +71,9 @@ func TestReleases(t *testing.T) {
 			{"RiskedCalls", testRiskedCalls, "e7ae5a9f"},
 			{"Metadata", testMetadata, "e7ae5a9f"},
 			{"ConnectorDeclaration", testConnectorDeclaration, "e7ae5a9f"},
+			{"WavesAndHolds", testWavesAndHolds, "7c22a901"},
+			{"RegulatedGoods", testRegulatedGoods, "7c22a901"},
+			{"SharedAccountsAndDecisionsByCause", testSharedAccountsAndDecisionsByCause, "7c22a901"},
 		} {
 			if includes(t, released, check.since) {
 				run(check.name, check.run)
@@ -84,6 +87,9 @@ func TestReleases(t *testing.T) {
 		if commit(released) == "e7ae5a9f" {
 			run("WorkerLeavesNewShipments", testWorkerLeavesNewShipments)
 			run("PendingPayerStaysWithItsCarrier", testPendingPayerStaysWithItsCarrier)
+		}
+		if isPrevious(t, released) {
+			run("WorkerUsesNoSkippedAlternative", testWorkerUsesNoSkippedAlternative)
 		}
 		// A process of these releases that is still running after the upgrade must not damage newer data.
 		if !includes(t, released, "e30978c4") {

@@ -87,9 +87,6 @@ func testWorkerLeavesNewShipments(t *testing.T, released string) {
 		return sim.takeCalls()
 	}
 	require.Empty(t, offer(append(orders, expired)...))
-	for i, k := range append([]kind{uspsKind, upsKind}, kinds...) {
-		s.finish(orderAt(100+i, k.name, k.service).or("in_order", "ups", "02"), http.StatusCreated)
-	}
 	kill()
 
 	kill = startWorker(current, newFile)
@@ -131,16 +128,82 @@ func testPendingPayerStaysWithItsCarrier(t *testing.T, released string) {
 
 	s.upgrade()
 	require.Equal(t, saved, s.post(bought))
-	require.Equal(t, http.StatusBadRequest, s.post(toFedEx(6, "in_order")).status)
+	require.Equal(t, http.StatusAccepted, s.post(toFedEx(6, "in_order")).status)
 	require.Equal(t, "ups-2", s.finish(sameCarrier, http.StatusCreated).field("carrier"))
 	require.Equal(t, "shipengine", s.finish(billed(7, "in_order", "shipengine", "ups_ground"), http.StatusCreated).field("carrier"))
 	s.awaitTrue(`(SELECT count(*) FROM label_intents WHERE choices::text LIKE '%dropped%') = 3`)
 	s.run(0, "api", "accounts", "resume", "ups", "--actor=ann", "--why=test")
-	for _, o := range []order{inOrder, cheapest} {
+	for _, o := range []order{inOrder, cheapest, toFedEx(6, "in_order")} {
 		require.Equal(t, "ups", s.finish(o, http.StatusCreated).field("carrier"))
 	}
 	require.Equal(t, "other_carrier", s.finish(ranked, http.StatusUnprocessableEntity).field("carrier_code"))
 	for _, c := range sim.takeCalls() {
 		require.NotContains(t, c.path, "fedex")
 	}
+}
+
+// testWorkerUsesNoSkippedAlternative runs the release's worker with this build's API. The worker buys at every kind of
+// account, and never at an alternative that the API has skipped.
+func testWorkerUsesNoSkippedAlternative(t *testing.T, released string) {
+	sim := startSimulator(t, simKind)
+	s := newStack(t, current, testfile.Temp(t, "carriers.yaml", sim.allKindsYAML()))
+	s.start("api", "serve")
+	s.tree = released
+	s.start("worker")
+	for i, k := range append([]kind{uspsKind, upsKind}, kinds...) {
+		s.finish(orderAt(100+i, k.name, k.service).or("in_order", "ups", "02"), http.StatusCreated)
+	}
+	s.stop()
+	sim.takeCalls()
+	s.run(0, "api", "accounts", "pause", "ups", "--actor=ann", "--why=test")
+	s.start("worker")
+	s.tree = current
+	s.start("api", "serve")
+	for i, strategy := range []string{"in_order", "cheapest"} {
+		o := orderAt(1+i, "ups", "03").or(strategy, "fedex", "FEDEX_GROUND").with("failover.alternatives.-1", `{"carrier": "ups-2", "service": "03"}`).
+			with("billing", `{"payer": "third_party", "account": "R5T678", "postal_code": "10001", "country": "US"}`)
+		require.Equal(t, "ups-2", s.finish(o, http.StatusCreated).field("carrier"))
+	}
+	for _, c := range sim.takeCalls() {
+		require.NotContains(t, c.path, "fedex")
+	}
+}
+
+// testRegulatedGoods upgrades with each declaration on one order that is bought and one that is pending. Both builds must
+// send the declaration, and an open call must keep its bytes.
+func testRegulatedGoods(t *testing.T, released string) {
+	sim, h := startSimulator(t, simKind), newHistory()
+	s := newStack(t, released, testfile.Temp(t, "carriers.yaml", sim.allKindsYAML()))
+	s.shortenLease()
+	s.start("api", "serve")
+	worker := s.start("worker")
+	declared := func(id int) map[string]order {
+		return map[string]order{
+			"HAZMAT":           orderAt(id, "usps", "USPS_GROUND_ADVANTAGE").with("dangerous_goods", `"lithium_ion_in_equipment"`),
+			"DryIceWeight":     orderAt(id+1, "ups", "01").with("dry_ice", `{"value": 0.5, "unit": "lb"}`),
+			"LICENSEE":         orderAt(id+2, "fedex", "FEDEX_GROUND").with("alcohol", `"licensee"`),
+			"LIMITED_QUANTITY": orderAt(id+3, "easypost", "GroundAdvantage").with("dangerous_goods", `"limited_quantity"`),
+		}
+	}
+	buy := func(orders map[string]order) (calls []call) {
+		for text, o := range orders {
+			h.replays[o] = s.finish(o, http.StatusCreated)
+			calls = append(calls, sim.takeCalls()...)
+			require.Contains(t, fmt.Sprint(calls), text)
+		}
+		return calls
+	}
+	buy(declared(10))
+	open := simKind.order(1).with("dangerous_goods", `"limited_quantity"`)
+	sent := openCall(s, sim, open, simserver.HangAfterCharge)
+	worker.Kill()
+	for _, o := range declared(20) {
+		h.read(s, "/v1/intents/"+s.post(o).field("intent_id")+"/order")
+	}
+
+	s.upgrade()
+	h.requireUnchanged(s)
+	s.finish(open, http.StatusCreated)
+	require.Contains(t, buy(declared(20)), sent)
+	require.Len(t, sim.charged(), 9)
 }

@@ -25,7 +25,6 @@ func tool(t *testing.T, dir, program string, args ...string) string {
 	t.Helper()
 	cmd, stderr := exec.CommandContext(t.Context(), program, args...), new(strings.Builder)
 	cmd.Dir, cmd.Stderr = dir, stderr
-	cmd.Env = append(cmd.Environ(), "CGO_ENABLED=0", "GOFLAGS=-trimpath") // Reuses the cache of make build.
 	out, err := cmd.Output()
 	require.NoError(t, err, "%s%s", out, stderr)
 	return string(out)

@@ -54,7 +54,6 @@ type nemesis struct {
 	echo time.Time
 
 	lastInACall time.Time
-	noPrevious  string // why a rolling restart was to the same build
 
 	failed []string // deeds that could not be done in time
 	undone []stepOf // the same
@@ -359,23 +358,12 @@ func (n *nemesis) countIntents(ctx context.Context, where string) (count int, er
 	return count, err
 }
 
-// roll replaces every program by the previous build, and then by this one again: one API and one worker
+// roll replaces every program by the previous release's, and then by this one again: one API and one worker
 // at a time.
 func (n *nemesis) roll(ctx context.Context, between time.Duration) error {
-	previous, err := n.previous()
-	switch {
-	case errors.Is(err, errNoPrevious):
-		// A copy without its history can be restarted all the same. The table says so.
-		previous = binaries
-		n.mu.Lock()
-		n.noPrevious = err.Error()
-		n.mu.Unlock()
-	case err != nil:
-		return err
-	}
 	n.rolling.Lock()
 	defer n.rolling.Unlock()
-	for _, build := range []string{previous, binaries} {
+	for _, build := range []string{n.previous, binaries} {
 		for i := range n.apis {
 			var pair sync.WaitGroup
 			for _, p := range []*player{n.apis[i], n.workers[i]} {
@@ -437,8 +425,8 @@ func (n *nemesis) summary() []string {
 	for _, leap := range leapsOf(n.class) {
 		lines = append(lines, fmt.Sprintf("%-52s %d", "  of "+leap.String(), n.clocks[leap]))
 	}
-	if n.noPrevious != "" {
-		lines = append(lines, "rolled to the same build: "+n.noPrevious)
+	if n.previous == binaries {
+		lines = append(lines, "rolled to the same build: "+noPreviousRelease)
 	}
 	for _, f := range n.failed {
 		lines = append(lines, "not done: "+strings.TrimSpace(f))

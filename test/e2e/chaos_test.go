@@ -100,8 +100,8 @@ type chaos struct {
 	witness *witness
 	nemesis *nemesis
 
-	// previous builds the programs as they were a commit ago.
-	previous func() (string, error)
+	// previous is the folder of the programs that a rolling restart goes to.
+	previous string
 
 	// rolling keeps two rolling restarts apart, clocking two steps of the clock, and troubled two
 	// troubles of one link in one direction.
@@ -122,10 +122,11 @@ func newChaos(t *testing.T, class simserver.Mode, seed uint64, duration time.Dur
 	c := &chaos{
 		t: t, class: class, seed: seed, duration: duration, share: mine, dir: t.ArtifactDir(), began: time.Now(),
 		secrets: map[string]string{}, base: map[string]vitals{},
-		previous: sync.OnceValues(buildPrevious), troubled: map[string]*sync.Mutex{},
+		previous: previousRelease(t), troubled: map[string]*sync.Mutex{},
 	}
-	if mine.short {
-		c.previous = sync.OnceValues(buildPreviousForAll)
+	if c.previous == "" {
+		t.Run("PreviousRelease", func(t *testing.T) { t.Skip(noPreviousRelease) })
+		c.previous = binaries
 	}
 	if *chaosWorld {
 		c.world = worldOf[class]
@@ -229,12 +230,6 @@ func (c *chaos) rehearse() {
 		c.base[p.name] = v
 	}
 	c.lap("start")
-	if c.share.short {
-		return // Whoever needs the previous build waits for it, and the others need not.
-	}
-	// Building takes a while, and is to be no part of the run.
-	_, _ = c.previous() // Whether it can be done is told by the deed.
-	c.lap("previous build")
 }
 
 // lap notes how long a part of the run took.

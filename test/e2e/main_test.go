@@ -59,14 +59,10 @@ func buildFlags() []string {
 	return buildTags
 }
 
-// build builds packages of this checkout.
+// build builds packages of this checkout. It omits debug information, which doubles the link time, and the commit, which
+// would force a link after each commit.
 func build(output string, args ...string) error {
-	return buildIn("../..", output, slices.Concat(buildFlags(), args)...)
-}
-
-// buildIn omits debug information, which doubles the link time, and the commit, which would force a link after each commit.
-func buildIn(source, output string, args ...string) error {
-	args = append([]string{"build", "-C", source, "-buildvcs=false", "-ldflags", "-s -w", "-o", output}, args...)
+	args = slices.Concat([]string{"build", "-C", "../..", "-buildvcs=false", "-ldflags", "-s -w", "-o", output}, buildFlags(), args)
 	if out, err := exec.CommandContext(context.Background(), "go", args...).CombinedOutput(); err != nil {
 		return fmt.Errorf("building %s: %w\n%s", output, err, out)
 	}

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"sync"
 	"testing"
 	"time"
@@ -60,6 +61,15 @@ var nextBuild = sync.OnceValues(func() (version, error) {
 	}
 	return next, build(next.dir+"/", "-overlay", overlay, "./cmd/api", "./cmd/worker")
 })
+
+// lastMigration is the name of the newest one.
+func lastMigration() (string, error) {
+	names, err := filepath.Glob(filepath.Join("../..", "migrations", "[0-9]*.sql"))
+	if err != nil || len(names) == 0 {
+		return "", fmt.Errorf("finding the migrations: %w", err)
+	}
+	return filepath.Base(slices.Max(names)), nil
+}
 
 func nextName(last string) string {
 	var number int
@@ -201,13 +211,11 @@ func TestUpgrade(t *testing.T) {
 		require.NoError(t, err)
 		play(t, ours, next)
 	})
-	t.Run("FromOneMigrationLess", func(t *testing.T) {
+	t.Run("FromThePreviousRelease", func(t *testing.T) {
 		t.Parallel()
-		dir, err := buildPreviousSchema()
-		if err != nil {
-			// A copy without its history. The migration that is to come stands for the one that is past.
-			t.Log(err)
-			return
+		dir := previousRelease(t)
+		if dir == "" {
+			t.Skip(noPreviousRelease)
 		}
 		play(t, version{name: "old", dir: dir}, ours)
 	})

@@ -1,0 +1,91 @@
+//go:build compat
+
+package compat
+
+import (
+	"crypto/rand"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/cookiejar"
+	"net/url"
+	"regexp"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"github.com/tidwall/gjson"
+)
+
+// console is an operator's session, which lasts through an upgrade.
+type console struct {
+	*stack
+
+	browser http.Client
+	csrf    string
+}
+
+func (s *stack) signIn() *console {
+	s.t.Helper()
+	jar, err := cookiejar.New(nil)
+	require.NoError(s.t, err)
+	key, err := s.launcher(s.tree).CreateKey(s.t.Context(), "staff", "operator")
+	require.NoError(s.t, err)
+	c := &console{stack: s, browser: http.Client{Jar: jar}}
+	token := regexp.MustCompile(`name="csrf" value="([^"]+)"`).FindStringSubmatch(c.submit(http.StatusOK, "/sign-in", "key="+url.QueryEscape(key)))
+	require.NotNil(s.t, token)
+	c.csrf = token[1]
+	return c
+}
+
+// submit posts a form, and returns the page or file that it leads to.
+func (c *console) submit(wantStatus int, path, form string) string {
+	c.t.Helper()
+	form += "&" + url.Values{"csrf": {c.csrf}, "nonce": {rand.Text()}}.Encode()
+	r, err := http.NewRequestWithContext(c.t.Context(), http.MethodPost, c.url+"/console"+path, strings.NewReader(form))
+	require.NoError(c.t, err)
+	r.Header = http.Header{"Content-Type": {"application/x-www-form-urlencoded"}, "Origin": {c.url}}
+	got, err := c.browser.Do(r)
+	require.NoError(c.t, err)
+	defer got.Body.Close()
+	body, err := io.ReadAll(got.Body)
+	require.NoError(c.t, err)
+	require.Equal(c.t, wantStatus, got.StatusCode, "%s: %s", path, body)
+	return string(body)
+}
+
+// testWavesAndHolds upgrades with a wave that is half printed, a queued label, and the holds of an operator and a caller.
+// This build must print each label once, and keep the held ones back until they are released.
+func testWavesAndHolds(t *testing.T, released string) {
+	s, h := newStack(t, released, startSimulator(t, simKind).carriersFile, "WAYBILL_CONSOLE=true"), newHistory()
+	s.restart(released)
+	c := s.signIn()
+	buy := func(id int) response { return s.finish(simKind.order(id), http.StatusCreated) }
+	nextWave := func() []string {
+		return regexp.MustCompile(`SIM\w{8,}`).FindAllString(c.submit(http.StatusOK, "/waves", "format=pdf&dpi=0"), -1)
+	}
+	printed, unprinted := buy(1), buy(2)
+	require.Equal(t, []string{printed.field("tracking_no"), unprinted.field("tracking_no")}, nextWave())
+	require.Contains(t, c.submit(http.StatusOK, "/waves/1", "first=1&last=1"), "%PDF")
+	queued, byOperator, byCaller := buy(3), buy(4), buy(5)
+	c.submit(http.StatusOK, "/labels/"+byOperator.field("label_id")+"/hold", "seen=1&why=Damaged")
+	require.Equal(t, http.StatusOK, s.send(http.MethodPut, s.url+byCaller.location+"/hold", order{body: `{"on": true}`}).status)
+	h.read(s, byOperator.location, byCaller.location)
+
+	s.upgrade()
+	h.requireUnchanged(s)
+	require.Contains(t, c.submit(http.StatusConflict, "/waves/1", "first=1&last=1"), "Reprint")
+	require.Contains(t, c.submit(http.StatusOK, "/waves/1", "first=2&last=2"), "%PDF")
+	require.Equal(t, []string{queued.field("tracking_no")}, nextWave())
+	manifest := order{"day", fmt.Sprintf(`{"label_ids": [%q, %q, %q]}`, queued.field("label_id"), byOperator.field("label_id"), byCaller.field("label_id"))}
+	var made response
+	s.await("the manifest is finished", func() bool {
+		made = s.send(http.MethodPost, s.url+"/v1/manifests", manifest)
+		return made.status == http.StatusCreated
+	})
+	for _, held := range []response{byOperator, byCaller} {
+		require.Contains(t, gjson.Get(made.body, "left_off").Raw, held.field("label_id"))
+	}
+	c.submit(http.StatusOK, "/labels/release", fmt.Sprintf("item=%s&seen.%[1]s=2&why=Repacked", byOperator.field("label_id")))
+	require.Equal(t, []string{byOperator.field("tracking_no")}, nextWave())
+}
