@@ -3,7 +3,8 @@
 # Programs and tests use one build mode, so each package compiles once. An older Go downloads this one.
 export GOTOOLCHAIN := go1.27.3
 export CGO_ENABLED := 0
-export GOFLAGS := $(sort $(GOFLAGS) -trimpath)
+# The linker discards debug information, so the compiler need not produce it.
+export GOFLAGS := $(sort $(GOFLAGS) -trimpath -gcflags=all=-dwarf=false)
 
 VERSION := $(shell cat internal/platform/command/VERSION)
 GOBUILD := go build -ldflags "-s -w -X waybill/internal/platform/command.buildVersion=$(VERSION)"
@@ -64,15 +65,17 @@ SKIP_LONG = $(if $(findstring -run,$(TESTFLAGS)),,-skip='^($(LONG))$$')
 # The slowest packages start first, so that none is left to run alone at the end.
 SLOWEST := ./outbox ./test/e2e ./internal/cli/reconcile ./internal/transport/console ./internal/transport/httpapi
 test: test-tools ## Run the quick tier: all packages and end-to-end tests (PACKAGES=, TESTFLAGS=)
-	@$(TEST_RUNNER) --raw-command -- scripts/test-packages '$(PACKAGES:./...=$(SLOWEST) ./...)' \
+	@$(if $(SKIP_LONG),QUICK_TIER=1) $(TEST_RUNNER) --raw-command -- scripts/test-packages '$(PACKAGES:./...=$(SLOWEST) ./...)' \
 		$(GOTEST_FLAGS) -shuffle=on $(SKIP_LONG) $(TESTFLAGS)
 
 SUITES := test-race test-crash test-long compat drills conformance objects test-reconcile test-browser \
 	test-deploy test-install ha test-archive test-kafka day bench
 
+# ALL_SUITES tells a suite to leave out the tests that another suite runs.
 test-all: FAULTS = 3
-test-all: test ## Run make test and every suite in the "Full tier" group, and print the time of each
-	@FAULTS=$(FAULTS) DAY=$(DAY) BENCHFLAGS='$(BENCHFLAGS)' VENDOR_DATA='$(VENDOR_DATA)' RECORDINGS='$(RECORDINGS)' scripts/timed $(SUITES)
+test-all: test ## Run make test and every suite in the "Full tier" group, and print the time of each (WITHOUT=ha)
+	@ALL_SUITES=1 FAULTS=$(FAULTS) DAY=$(DAY) BENCHFLAGS='$(BENCHFLAGS)' VENDOR_DATA='$(VENDOR_DATA)' RECORDINGS='$(RECORDINGS)' \
+		scripts/timed $(filter-out $(WITHOUT),$(SUITES))
 
 ##@ Check
 
@@ -82,10 +85,11 @@ vet: ## Run go vet
 	go vet ./...
 
 # Some suites and the benchmark are older than their lint rules, so only their changes are linted.
+LINT_BASE := d895741
 lint: $(LINT) $(PYTHON_LINT) ## Run the linters
 	$(LINT) run
-	$(LINT) run --new-from-rev=$(RELEASE) --build-tags=faultinject,overload,postgresfaults,size ./test/crash ./test/e2e ./internal/cli/reconcile
-	cd bench && $(LINT) run --new-from-rev=$(RELEASE)
+	$(LINT) run --new-from-rev=$(LINT_BASE) --build-tags=faultinject,overload,postgresfaults,size ./test/crash ./test/e2e ./internal/cli/reconcile
+	cd bench && $(LINT) run --new-from-rev=$(LINT_BASE)
 	$(PYTHON_LINT)/bin/ruff check --no-cache examples/connector
 	$(PYTHON_LINT)/bin/ruff format --no-cache --diff examples/connector
 	$(PYTHON_LINT)/bin/mypy --strict --python-version=3.10 --cache-dir=/dev/null examples/connector

@@ -15,10 +15,13 @@ test-crash: test-tools ## Run the short crash matrix
 
 LONG_PACKAGES = $(sort $(dir $(shell grep -rlE --include='*_test.go' '^func ($(LONG))\>' .)))
 
+# make test-race includes the long tests of its packages.
+RACED = $(if $(ALL_SUITES),$(subst /.../,/%,$(CONCURRENT:=/)))
+
 # The end-to-end tests run alone, because they put real processes with short leases under load.
-test-long: test-tools c-compiler ## Run the tests in test/long-tests.txt, such as chaos and upgrades
+test-long: test-tools c-compiler python ## Run the tests in test/long-tests.txt, such as chaos and upgrades
 	scripts/need psql postgresql-client curl curl
-	@$(GOTEST) -run '^($(LONG))$$' $(filter-out ./test/e2e/,$(LONG_PACKAGES)) $(TESTFLAGS)
+	@$(GOTEST) -run '^($(LONG))$$' $(filter-out ./test/e2e/ $(RACED),$(LONG_PACKAGES)) $(TESTFLAGS)
 	@$(GOTEST) -run '^($(LONG))$$' ./test/e2e $(TESTFLAGS)
 
 # Only make conformance reads the vendors' files.
@@ -43,10 +46,10 @@ test-reconcile: test-tools seaweed ## Reconcile files from SFTP, S3 and LibreOff
 	@[ "$$(id -u)" != 0 ] || mkdir -p /run/sshd # sshd needs it when started by root
 	$(GOTEST) -tags integration -run '^TestIntegration' ./internal/cli/reconcile ./test/books $(TESTFLAGS)
 
-# Without a real cluster, the long tests would only repeat make test-long.
-test-kafka: test-tools ## Test Kafka delivery, and read the topic with kcat (KAFKA_BROKERS=HOST:PORT uses a real cluster)
+# Without a real cluster, the other tests would only repeat make test and make test-long.
+test-kafka: test-tools ## Read the Kafka topic with kcat (KAFKA_BROKERS=HOST:PORT runs every Kafka test on a real cluster)
 	scripts/need kcat kcat
-	$(GOTEST) -tags kcat -run Kafka $(if $(KAFKA_BROKERS),,$(SKIP_LONG)) ./internal/platform/kafka ./webhook ./internal/cli/root ./test/e2e $(TESTFLAGS)
+	$(GOTEST) -tags kcat $(if $(KAFKA_BROKERS),-run Kafka ./internal/platform/kafka ./webhook ./internal/cli/root,-run Kcat) ./test/e2e $(TESTFLAGS)
 
 test-browser: bin/waybill bin/dev ## Test the console and the API reference in headless Chromium (SCREENSHOTS=DIR)
 	scripts/need $(or $(CHROMIUM),chromium) chromium npm npm psql postgresql-client
@@ -58,7 +61,7 @@ test-deploy: build test-tools $(KUBERNETES) $(PROMETHEUS) ## Test the alerts, an
 	PATH="$(CURDIR)/bin:$(KUBERNETES)/bin:$$PATH" $(GOTEST) -tags helm ./test/helm $(TESTFLAGS)
 
 test-install: $(GRPC_TOOLS) ## Install from a clone and the .deb, then run the demo and the manual's examples (Debian)
-	scripts/need curl curl jq jq npm npm python3 python3
+	scripts/need curl curl jq jq npm npm python3 python3 zsh zsh
 	PATH="$$PATH:$(GRPC_TOOLS)/bin" go test -tags install -count=1 -timeout 20m ./test/install $(TESTFLAGS)
 
 FAULTS ?= 21

@@ -36,7 +36,7 @@ tools: test-tools $(LINT) ## Install the test runner, the linter, Postgres, PgBo
 seaweed: ## Install SeaweedFS, the S3 server of the tests
 	@command -v weed >/dev/null || test -x $(SEAWEED)/bin/weed || { $(CONDA) $(SEAWEED) seaweedfs=4.18; }
 
-test-tools: bin/dev $(GOTESTSUM) python
+test-tools: bin/dev $(GOTESTSUM)
 
 # The example connector needs it.
 python:

@@ -36,7 +36,7 @@ server_login_retry = 1
 `
 
 // PgBouncer runs PgBouncer in transaction mode until the test ends, and returns the database's URL
-// through it. As root, it installs PgBouncer if necessary.
+// through it. It sets PgBouncer up if necessary.
 func PgBouncer(t testing.TB, databaseURL string) string {
 	t.Helper()
 	return PgBouncerWith(t, databaseURL)
@@ -45,6 +45,7 @@ func PgBouncer(t testing.TB, databaseURL string) string {
 // PgBouncerWith is [PgBouncer] with settings that replace the defaults, such as "pool_mode = session".
 func PgBouncerWith(t testing.TB, databaseURL string, settings ...string) string {
 	t.Helper()
+	require.Empty(t, os.Getenv("QUICK_TIER"), "make test must not need PgBouncer: add this test to test/long-tests.txt")
 	ctx := t.Context()
 	path, err := daemon.Ensure(ctx, t.Output(), "pgbouncer", "pgbouncer")
 	require.NoError(t, err)
