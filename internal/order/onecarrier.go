@@ -13,7 +13,7 @@ import (
 
 // checkAlternative records the values that are meant for the first choice, and must not reach the alternative.
 func (s *Service) checkAlternative(found *strictjson.Errors, r *shipmentRequest, first, alternative wireChoice) {
-	detail := "is meant for the first choice (" + strings.TrimSpace(first.Carrier+" "+first.Service) + "), so an order skips this alternative"
+	detail := "is meant for the first choice (" + strings.TrimSpace(first.Carrier+" "+first.Service) + ") and may mean something else here, so an order skips this alternative"
 	if r.namesPayer() && !s.sameCompany(first, alternative) {
 		found.Add("/billing/account", detail)
 	}
@@ -43,7 +43,7 @@ func (s *Service) checkOnePayer(found *strictjson.Errors, r *QuoteRequest) {
 		return !r.namesPayer() || !slices.Contains(s.Carriers.Limits(c.Carrier).Features, carrier.FeatureBilling)
 	})
 	if slices.ContainsFunc(billed, func(c wireChoice) bool { return !s.sameCompany(billed[0], c) }) {
-		found.Add("/billing/account", "belongs to one carrier: list only that carrier's accounts in carriers")
+		found.Add("/billing/account", "belongs to one carrier: list only that carrier's accounts in carriers, and give service if one of them is a reseller")
 	}
 }
 

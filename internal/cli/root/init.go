@@ -57,7 +57,7 @@ type initSender struct {
 	State      string `yaml:"state,omitempty" placeholder:"CODE" help:"The state or province."`
 	PostalCode string `yaml:"postal_code,omitempty" placeholder:"CODE" help:"The postal code."`
 	Country    string `yaml:"country,omitempty" placeholder:"CODE" help:"The country's two-letter code (default US)."`
-	Phone      string `yaml:"phone,omitempty" placeholder:"NUMBER" help:"The phone number. FedEx, Easyship and most exports need one, and ShipEngine may."`
+	Phone      string `yaml:"phone,omitempty" placeholder:"NUMBER" help:"The phone number. FedEx, Easyship, some resold carriers and most exports need one."`
 	Email      string `yaml:"email,omitempty" placeholder:"ADDRESS" help:"The email address. Easyship needs one."`
 }
 

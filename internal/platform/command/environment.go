@@ -67,8 +67,11 @@ func (e environment) missing(parsed *kong.Context) string {
 // useEnvFile says how to run a command with the settings in waybill.env. Only the waybill program reads that file, and
 // only if no database is given.
 func (e environment) useEnvFile(parsed *kong.Context) string {
-	command := "this command"
-	if path := strings.Fields(parsed.Selected().FullPath()); path[0] != "waybill" {
+	command, node := "this command", parsed.Selected()
+	if node.Parent != nil && node.Parent.DefaultCmd == node {
+		node = node.Parent
+	}
+	if path := strings.Fields(node.FullPath()); path[0] != "waybill" {
 		command = `"waybill ` + strings.Join(path, " ") + `"`
 	}
 	advice := "run " + command + ` in the folder where "waybill init" wrote waybill.env`

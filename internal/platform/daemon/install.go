@@ -118,8 +118,11 @@ func (p Package) Ensure(ctx context.Context, log io.Writer, find func() (string,
 	}
 	if m.permitted() {
 		err = m.install(ctx, p.What, log)
-	} else if err = p.unpack(ctx, log); err != nil && ctx.Err() == nil {
+	} else if err = p.unpack(ctx, log); err != nil {
 		err = errors.Join(err, p.missing())
+	}
+	if ctx.Err() != nil {
+		return "", fmt.Errorf("the set-up of %s was interrupted, and the next run repeats it: %w", p.Apt, ctx.Err())
 	}
 	if err != nil {
 		return "", err

@@ -21,7 +21,7 @@ func Variable(getenv func(string) string, name string) (string, error) {
 	case value != "":
 		return value, nil
 	case LooksLikeName(name) && !strings.ContainsAny(name, "-./ "):
-		return "", fmt.Errorf("the environment variable %s is not set. Set it in waybill.env or in the process's environment", name)
+		return "", fmt.Errorf("the environment variable %s is not set. Set it in the process's environment, or in waybill.env, which only the waybill program reads", name)
 	}
 	return "", errors.New("no environment variable of that name is set. If you wrote the secret itself here, " +
 		"put it in a variable and write the variable's name instead")

@@ -46,6 +46,7 @@ func TestAValueStaysWithItsCarrier(t *testing.T) {
 			require.Empty(t, timeline.Array(), tt)
 			continue
 		}
+		require.NotContains(t, b.get(t, intent).body, "last_reason", tt)
 		account, service, _ := strings.Cut(tt.alternative, " ")
 		require.JSONEq(t, fmt.Sprintf(`[["skipped", "unsuitable_%s", %q, %q]]`, strings.Split(tt.unsuitable, "/")[1], account, service), timeline.Raw)
 		for _, e := range sent {

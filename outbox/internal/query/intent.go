@@ -87,7 +87,9 @@ const Settleable = `(i.settled_by IS NOT DISTINCT FROM 'person' OR ` + nextSearc
 // priorityColumn selects the Priority of an intent i.
 const priorityColumn = `(ARRAY['high', 'normal', 'low'])[i.priority]`
 
-const lastEntry = ` FROM carrier_calls AS c WHERE c.intent_id = i.intent_id AND c.kind <> 'void' ORDER BY c.call_id + 0 DESC LIMIT 1`
+// lastEntry ignores skipped choices, because they do not explain the order's state.
+const lastEntry = ` FROM carrier_calls AS c WHERE c.intent_id = i.intent_id AND c.kind <> 'void' AND c.outcome <> 'skipped'
+	ORDER BY c.call_id + 0 DESC LIMIT 1`
 
 // intentColumns selects an intent i. Each column is named after its field in [intentRow].
 var intentColumns = `
