@@ -100,6 +100,7 @@ func TestBehaviour(t *testing.T) {
 
 	// Release 0.5.0 refused some of what 0.4 carried out, so the comparison must fail for that pair.
 	t.Run("FindsTheBreaksOfRelease050", func(t *testing.T) {
+		t.Parallel()
 		if observed["e7ae5a9f"] == nil || observed["7c22a901"] == nil {
 			t.Skip("RELEASES lacks one of the two releases")
 		}

@@ -82,6 +82,9 @@ func (p Package) download(ctx context.Context, work string) error {
 		args := []string{"-c", config, "-qq", "install", "--download-only", "--reinstall", "--no-install-recommends", p.Apt}
 		_, err = output(ctx, "apt-get", append(args, parts...)...)
 	}
+	if err == nil && glob(work, "archives/*.deb") == nil { // apt ignores an installed package that it cannot download.
+		err = errors.New("none of apt's sources offers it")
+	}
 	if err != nil {
 		return fmt.Errorf("downloading %s: %w\n%s", p.Apt, err, Tail([]byte(update)))
 	}
