@@ -71,6 +71,9 @@ func testInvoicesAndDecisionsSurvive(t *testing.T, released string) {
 	}
 	invoice := testfile.Temp(t, "invoice.csv", s.get(sim.url+"/_sim/invoice?plant=double,orphan,wrong_amount").body)
 	today, rules := time.Now().UTC().Format(time.DateOnly), testfile.Temp(t, "rules.yaml", "carriers:\n  sim: {}\n")
+	if includes(t, released, "7c22a901") { // Its default allowance would leave no overcharge to decide.
+		rules = testfile.Temp(t, "rules.yaml", "carriers:\n  sim: {tolerances: {total: {}, price: {}}}\n")
+	}
 	reconcile := func(wantStatus int) (columns string) {
 		out := t.TempDir() + "/report"
 		s.run(wantStatus, "reconcile", "run", "--carrier=sim", "--as-of", today, "--rules", rules, "--out", out, invoice)
@@ -135,7 +138,11 @@ func testNightlyCheckpoint(t *testing.T, released string) {
 			s.query(`SELECT concat_ws(' ', finding_id, kind, state) FROM findings ORDER BY 1`)
 	}
 	before, findings := night()
-	require.Len(t, findings, 3)
+	if includes(t, released, "7c22a901") {
+		require.Len(t, findings, 2, "the release's allowance approves the overcharge")
+	} else {
+		require.Len(t, findings, 3)
+	}
 	require.NotEmpty(t, before.Get("Bought").Map())
 	// The default allowance approves a small overcharge that nobody has decided.
 	findings = s.query(`
