@@ -132,11 +132,12 @@ func (p *publisher) publishBatch(ctx context.Context) (more bool, err error) {
 	if p.failures > 0 {
 		most = 1
 	}
+	// A stopping worker must still learn whether its lease was committed, and store the acknowledgements.
+	ctx = context.WithoutCancel(ctx)
 	due, err := p.takeInOrder(ctx, p.to.ID, most)
 	if err != nil || len(due) == 0 {
 		return false, err
 	}
-	ctx = context.WithoutCancel(ctx) // An acknowledgement must be stored even while the worker stops.
 	tries, err := p.produce(ctx, due)
 	if err != nil {
 		return false, err
