@@ -93,8 +93,8 @@ type Choice struct {
 	Carrier  string           `json:"carrier"`
 	Shipment carrier.Shipment `json:"shipment"`
 
-	// Skip, if set, is a reason code for why the order cannot use this choice. Only the timeline then records the
-	// choice, so no worker can send the order there.
+	// Skip, if set, says why the order cannot use this choice: "unsuitable_billing" or "unsuitable_packaging". Only the
+	// timeline then records the choice, so no worker can send the order there.
 	Skip string `json:"skip,omitzero"`
 }
 

@@ -46,6 +46,9 @@ type Choice struct {
 	Spent   int            `json:"spent,omitzero"`
 	Strikes int            `json:"strikes,omitzero"`
 	Dropped machine.Reason `json:"dropped,omitzero"`
+
+	// Skipped is true for a dropped choice that [Choices.WithSkipped] has added.
+	Skipped bool `json:"skipped,omitzero"`
 }
 
 // Summary returns the choice as the state machine and the timeline see it.

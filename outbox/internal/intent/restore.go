@@ -18,6 +18,9 @@ type Restore struct {
 	// Assumed is set if the claim is the first since the restore, and has added an open call to Claim.Before.
 	Assumed *recovery.Enrolment
 
+	// AddsChoices is true if that claim has also extended Claim.Order.Choices.
+	AddsChoices bool
+
 	// Suspects are the indexes of the other choices that may have received the call.
 	Suspects []int
 
@@ -53,7 +56,11 @@ func queueAssumedCalls(batch *pgx.Batch, claims []*Claim) (evidence []evidenceRo
 			AND i.recovery_id IS DISTINCT FROM t.recovery_id`, t.Args()...,
 	).Exec(txn.Exactly("recording the calls that a restore may have lost", len(assumed)))
 	for i := range assumed {
-		assumed[i].Restore.Assumed.Queue(batch)
+		c := &assumed[i]
+		c.Restore.Assumed.Queue(batch)
+		if c.Restore.AddsChoices {
+			batch.Queue(`UPDATE label_intents SET choices = $2 WHERE intent_id = $1`, c.Lease.IntentID, c.Order.Choices)
+		}
 	}
 	return evidence
 }

@@ -21,7 +21,8 @@ func joinFailover(c *intent.Claim, pass *Pass) (choiceSettled bool) {
 	if pass.quotes != nil && c.Before.Calls == 0 {
 		c.Before.Unranked = true // A choice that had no price can be quoted now.
 	}
-	return !c.Before.MayMove() || !choices.CurrentDropped() && (pass.routed || choices.AtFirst(c.Before))
+	usable := !choices.CurrentDropped() || choices.Unranked // Ranking buys nothing, and replaces the current choice.
+	return !c.Before.MayMove() || usable && (pass.routed || choices.AtFirst(c.Before))
 }
 
 // choose moves an order that provably has no label to its best available choice, and asks for its next step there.

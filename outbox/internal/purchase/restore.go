@@ -20,6 +20,7 @@ import (
 func (s *Service) joinRestore(c *intent.Claim, row *intent.Row, pass *Pass) {
 	cleared := row.Recovery.Cleared
 	if row.Recovery.Unmet() {
+		addSkipped(c, row.Recovery.Skipped)
 		// A recovery's checks begin with the claim, so a job must not wait for them before it claims.
 		assumeCall(c, row, pass.twoSteps(), s.Checks.Load() && !pass.preview)
 		cleared = nil
@@ -29,7 +30,7 @@ func (s *Service) joinRestore(c *intent.Claim, row *intent.Row, pass *Pass) {
 	}
 	for i, choice := range c.Order.Choices.All() {
 		// An order never returns to a choice that it had dropped before the backup.
-		if i != c.Order.Choices.Current && choice.Dropped == "" && !slices.Contains(cleared, i) {
+		if i != c.Order.Choices.Current && (choice.Dropped == "" || choice.Skipped) && !slices.Contains(cleared, i) {
 			c.Restore.Suspects = append(c.Restore.Suspects, i)
 		}
 	}
@@ -37,6 +38,14 @@ func (s *Service) joinRestore(c *intent.Claim, row *intent.Row, pass *Pass) {
 	c.Before.Elsewhere = len(elsewhere) > 0
 	c.Restore.Found = row.Recovery.Found
 	c.Before.Located = c.Restore.Found != nil && !usesAccount(&c.Order, c.Restore.Found[0])
+}
+
+// addSkipped adds the skipped alternatives to the order's choices, because an earlier release may have bought at one.
+func addSkipped(c *intent.Claim, skipped []failover.Skipped) {
+	if o := &c.Order; len(skipped) > 0 {
+		o.Choices = o.Choices.WithSkipped(skipped, failover.Choice{Carrier: o.Carrier, Request: string(o.Request)}, o.Shipment)
+		c.Before.HasChoices, c.Restore.AddsChoices = true, true
+	}
 }
 
 // assumeCall adds a call that may have been made after the backup. It counts as a call under the present lease,

@@ -165,7 +165,8 @@ func (p Planner) plan(ctx context.Context, tx pgx.Tx) (int, error) {
 		columns.Read("i.finished_at IS NULL", &e.unfinished),
 		columns.Read(`ARRAY(SELECT o.label_version FROM all_intents AS o WHERE `+query.SameParcel("o", "i")+`)`, &e.known),
 		columns.Read(`i.carrier || ARRAY(SELECT choice ->> 'carrier' FROM json_array_elements(i.choices -> 'list') AS choice)`, &e.named),
-		columns.Read(`i.carrier || ARRAY(SELECT choice ->> 'carrier' FROM json_array_elements(i.choices -> 'list') AS choice WHERE choice ->> 'dropped' IS NULL)`, &e.needed),
+		columns.Read(`i.carrier || ARRAY(SELECT choice ->> 'carrier' FROM json_array_elements(i.choices -> 'list') AS choice
+			WHERE choice ->> 'dropped' IS NULL OR choice ->> 'skipped' IS NOT NULL)`, &e.needed),
 		columns.Read("i.pieces", &e.pieces),
 		columns.Read(`ARRAY(SELECT o.reference FROM all_intents AS o WHERE `+query.SameOrder("o", "i")+` AND abs(o.parcel_no - i.parcel_no) < $2)`, &e.references))
 	rows, _ := tx.Query(ctx, `
@@ -238,7 +239,7 @@ type enrolled struct {
 	// named lists the accounts of the order's choices, where the purchase path looks itself.
 	named []string
 
-	// needed lists those of them that the order has not dropped. It cannot buy until they respond.
+	// needed lists those of them that may have received the lost call. The order cannot buy until they respond.
 	needed []string
 
 	pieces int64
