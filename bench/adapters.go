@@ -43,9 +43,9 @@ func (s *stack) subscribe() error {
 	if _, err := s.operate("webhooks", "create", "--caller", "fulfilment", "--url", s.carrier.URL+"/webhook"); err != nil {
 		return err
 	}
-	apis, err := json.Marshal(map[string]any{"URLs": s.apiURLs(), "Key": s.key})
+	api, err := json.Marshal(map[string]any{"URL": s.api.URL, "Key": s.key})
 	if err == nil {
-		_, err = s.askCaller(http.MethodPost, string(apis))
+		_, err = s.askCaller(http.MethodPost, string(api))
 	}
 	return err
 }

@@ -3,11 +3,8 @@ package main
 import (
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
-
-	"golang.org/x/sync/errgroup"
 
 	"waybill/test/load"
 )
@@ -125,28 +122,16 @@ func (s *stack) countLabels(w *work, began, answered time.Time) error {
 	return s.checkSales()
 }
 
-// offer sends orders at the stack's rate, or else in a closed loop whose clients are spread over the APIs.
+// offer sends orders at the stack's rate, or else in a closed loop.
 func (s *stack) offer(duration time.Duration) ([]load.Shot, time.Time, error) {
-	urls := s.apiURLs()
-	shots, began := make([][]load.Shot, len(urls)), make([]time.Time, len(urls))
-	var sending errgroup.Group
-	for i, url := range urls {
-		sending.Go(func() error {
-			l, err := s.loadOf(url, func() int64 { return s.orders.Add(1) })
-			if err != nil {
-				return err
-			}
-			if s.rate > 0 {
-				source := load.Source{Key: s.key, PerSecond: sized(s.run, s.rate, shortRate) / float64(len(urls))}
-				shots[i], began[i], err = l.Open(s.run.ctx, duration, source)
-			} else {
-				shots[i], began[i], err = l.Closed(s.run.ctx, duration, max(1, s.run.settings.Clients/len(urls)), s.key)
-			}
-			return err
-		})
+	l, err := s.load()
+	if err != nil {
+		return nil, time.Time{}, err
 	}
-	err := sending.Wait()
-	return slices.Concat(shots...), slices.MinFunc(began, time.Time.Compare), err
+	if s.rate > 0 {
+		return l.Open(s.run.ctx, duration, load.Source{Key: s.key, PerSecond: sized(s.run, s.rate, shortRate)})
+	}
+	return l.Closed(s.run.ctx, duration, max(1, s.run.settings.Clients), s.key)
 }
 
 // warm opens what opens only once.

@@ -229,16 +229,6 @@ func (s *stack) loadOf(url string, next func() int64) (*load.Load, error) {
 	return l, err
 }
 
-// apiURLs returns the address of every API that is running, or that of DBOS Transact.
-func (s *stack) apiURLs() (urls []string) {
-	for _, p := range s.running {
-		if p.Name == s.api.Name {
-			urls = append(urls, p.URL)
-		}
-	}
-	return urls
-}
-
 // forget leaves out a program that has ended.
 func (s *stack) forget(p *program) {
 	s.running = slices.DeleteFunc(s.running, func(other *program) bool { return other == p })

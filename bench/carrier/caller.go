@@ -23,8 +23,7 @@ type caller struct {
 
 	mu  sync.Mutex
 	api struct {
-		URLs []string
-		Key  string
+		URL, Key string
 	}
 	seen map[string]bool
 	done struct {
@@ -39,7 +38,7 @@ func newCaller() *caller {
 	return &caller{client: fasthttp.Client{MaxConnsPerHost: downloadConns, MaxConnWaitTimeout: time.Minute}, seen: map[string]bool{}}
 }
 
-// control takes the APIs' addresses and a key by POST, and reports the downloads and tracking requests so far.
+// control takes the API's address and a key by POST, and reports the downloads and tracking requests so far.
 func (c *caller) control(ctx *fasthttp.RequestCtx) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -63,11 +62,11 @@ func (c *caller) receive(ctx *fasthttp.RequestCtx) {
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if len(c.api.URLs) == 0 || json.Unmarshal(ctx.PostBody(), &event) != nil || c.seen[event.Data.LabelID] {
+	if c.api.URL == "" || json.Unmarshal(ctx.PostBody(), &event) != nil || c.seen[event.Data.LabelID] {
 		return
 	}
 	c.seen[event.Data.LabelID] = true
-	go c.download(fmt.Sprintf("%s/v1/labels/%s/document", c.api.URLs[len(c.seen)%len(c.api.URLs)], event.Data.LabelID), c.api.Key)
+	go c.download(fmt.Sprintf("%s/v1/labels/%s/document", c.api.URL, event.Data.LabelID), c.api.Key)
 }
 
 func (c *caller) download(url, key string) {
