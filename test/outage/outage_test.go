@@ -45,13 +45,17 @@ func TestOutage(t *testing.T) {
 	runOutages(t, []outage{
 		{atEasyPost, unexplained, 1, busy},
 		{atUSPS, purchasesFail, 5, threeOrders},
-		{keyedConnector, refused, 1, quiet},
 		{atUPS, purchasesSlowly, 1, traffic{name: "wave", sold: 50, wave: 30, alternative: true}},
 		{atUPS, purchasesFail, 5, traffic{name: "steady", sold: 1, spread: 30}},
 	})
 }
 
-// TestOutageAtEveryAccount adds to TestOutage. Together, they pair each account with the main failures, lengths and traffic.
+func TestShortOutage(t *testing.T) {
+	t.Parallel()
+	runOutages(t, []outage{{keyedConnector, refused, 1, quiet}})
+}
+
+// TestOutageAtEveryAccount adds to the tests above. Together, they pair each account with the main failures, lengths and traffic.
 func TestOutageAtEveryAccount(t *testing.T) {
 	t.Parallel()
 	runOutages(t, []outage{

@@ -150,7 +150,6 @@ func TestEveryRouteAndRole(t *testing.T) {
 	t.Parallel()
 	for roles, scopes := range map[string]caller.Scopes{
 		"signed out":                         {caller.LabelsRead, caller.LabelsWrite, caller.FinanceWrite},
-		"user support":                       {caller.Support},
 		"user viewer":                        {caller.FinanceRead},
 		"user viewer operator":               {caller.Operator},
 		"user viewer finance":                {caller.FinanceRead, caller.FinanceWrite},
@@ -159,24 +158,34 @@ func TestEveryRouteAndRole(t *testing.T) {
 	} {
 		t.Run(roles, func(t *testing.T) {
 			t.Parallel()
-			// Every role but admin must work with the narrower database role.
-			v := setupAs(t, Settings{}, func(role string) migrations.Roles {
-				if scopes.Has(caller.Admin) {
-					return migrations.Roles{ConsoleAdmin: role}
-				}
-				return migrations.Roles{Console: role}
-			}).signIn(scopes...)
-			all := visits(v)
-			for _, r := range new(Console).routes() {
-				require.True(t, slices.ContainsFunc(all, func(v visit) bool { return v.route == r.method+" "+r.path }), "untested route %s", r.path)
-			}
-			var seen strings.Builder
-			for _, visit := range all {
-				seen.WriteString(visit.check(t, v, roles))
-			}
-			require.Equal(t, scopes.Has(caller.Operator) || scopes.Has(caller.Support), strings.Contains(seen.String(), personal), "personal data")
+			visitEveryRoute(t, roles, scopes)
 		})
 	}
+}
+
+func TestEveryRouteAsSupport(t *testing.T) {
+	t.Parallel()
+	visitEveryRoute(t, "user support", caller.Scopes{caller.Support})
+}
+
+func visitEveryRoute(t *testing.T, roles string, scopes caller.Scopes) {
+	t.Helper()
+	// Every role but admin must work with the narrower database role.
+	v := setupAs(t, Settings{}, func(role string) migrations.Roles {
+		if scopes.Has(caller.Admin) {
+			return migrations.Roles{ConsoleAdmin: role}
+		}
+		return migrations.Roles{Console: role}
+	}).signIn(scopes...)
+	all := visits(v)
+	for _, r := range new(Console).routes() {
+		require.True(t, slices.ContainsFunc(all, func(v visit) bool { return v.route == r.method+" "+r.path }), "untested route %s", r.path)
+	}
+	var seen strings.Builder
+	for _, visit := range all {
+		seen.WriteString(visit.check(t, v, roles))
+	}
+	require.Equal(t, scopes.Has(caller.Operator) || scopes.Has(caller.Support), strings.Contains(seen.String(), personal), "personal data")
 }
 
 func (visit visit) check(t *testing.T, v *visitor, roles string) string {
