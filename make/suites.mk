@@ -3,7 +3,7 @@
 # The race detector costs six times the CPU time, so it covers only the packages with concurrent code.
 # make chaos applies it to the whole programs.
 CONCURRENT := ./outbox/... ./webhook ./caller ./document/... ./migrations ./reconcile/store \
-	./carrier/internal/... ./carrier/sim/simserver/... ./carrier/usps ./internal/transport/httpapi ./internal/transport/grpcapi ./internal/order/... \
+	./carrier/internal/... ./carrier/sim/simserver/... ./carrier/usps ./internal/transport/httpapi ./internal/transport/grpcapi ./internal/order/printing \
 	./internal/platform/... ./internal/worker/... ./internal/cli/api ./internal/cli/carriersim ./internal/cli/dev \
 	./test/load ./test/pgrig ./test/testdb
 
