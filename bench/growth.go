@@ -51,7 +51,7 @@ func (s *stack) seed(stride int64) error {
 	}
 	const perSecond = 2000
 	var sent atomic.Int64
-	l, err := s.loadOf(s.api.URL, func() int64 { return stride * sent.Add(1) })
+	l, err := s.loadOf(func() int64 { return stride * sent.Add(1) })
 	if err != nil {
 		return err
 	}

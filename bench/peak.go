@@ -112,7 +112,7 @@ func (s *stack) sendAgain(a *answers, shots []load.Shot) error {
 			return nil
 		}
 		var sent atomic.Int64
-		l, err := s.loadOf(s.api.URL, func() int64 { return shots[sent.Add(1)-1].Order })
+		l, err := s.loadOf(func() int64 { return shots[sent.Add(1)-1].Order })
 		if err != nil {
 			return err
 		}

@@ -218,11 +218,11 @@ func (s *stack) exec(statements ...string) error {
 
 // load makes a load of new orders.
 func (s *stack) load() (*load.Load, error) {
-	return s.loadOf(s.api.URL, func() int64 { return s.orders.Add(1) })
+	return s.loadOf(func() int64 { return s.orders.Add(1) })
 }
 
-func (s *stack) loadOf(url string, next func() int64) (*load.Load, error) {
-	l, err := load.New(url, next)
+func (s *stack) loadOf(next func() int64) (*load.Load, error) {
+	l, err := load.New(s.api.URL, next)
 	if err == nil {
 		l.Service = s.run.workload.service
 	}

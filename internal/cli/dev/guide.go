@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"text/template"
+
+	"waybill/internal/platform/daemon"
 )
 
 // guideValues describe a running stack.
@@ -15,7 +17,7 @@ type guideValues struct {
 	Sample, OtherAccounts bool
 }
 
-var guideText = template.Must(template.New("guide").Funcs(template.FuncMap{"quote": shellQuote}).Parse(`
+var guideText = template.Must(template.New("guide").Funcs(template.FuncMap{"quote": daemon.ShellQuote}).Parse(`
 Waybill is running at {{.API}}. In this directory, load its address and API key into your shell:
 
   . {{quote .Dir}}/env
@@ -71,5 +73,3 @@ func guide(values guideValues) (string, error) {
 	}
 	return text.String(), os.WriteFile(filepath.Join(values.Dir, "env"), []byte(env.String()), 0o600)
 }
-
-func shellQuote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }

@@ -109,11 +109,10 @@ func writeLaunchers(files, dir string) error {
 	if err := os.Mkdir(dir, 0o700); err != nil {
 		return err
 	}
-	quote := func(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
 	libraries := strings.Join(glob(files, "usr/lib", "usr/lib/*-linux-*", "lib/*-linux-*"), ":")
 	// Postgres's own programs come last, and replace Debian's wrappers of the same names.
 	for _, program := range glob(files, "usr/*bin/*", "usr/lib/postgresql/*/bin/*") {
-		script := fmt.Appendf(nil, "#!/bin/sh\nexport LD_LIBRARY_PATH=%s\nexec %s \"$@\"\n", quote(libraries), quote(program))
+		script := fmt.Appendf(nil, "#!/bin/sh\nexport LD_LIBRARY_PATH=%s\nexec %s \"$@\"\n", ShellQuote(libraries), ShellQuote(program))
 		if err := os.WriteFile(filepath.Join(dir, filepath.Base(program)), script, 0o700); err != nil {
 			return err
 		}
@@ -140,3 +139,6 @@ func output(ctx context.Context, program string, args ...string) (string, error)
 	}
 	return string(out), err
 }
+
+// ShellQuote returns s as one literal word for a POSIX shell.
+func ShellQuote(s string) string { return "'" + strings.ReplaceAll(s, "'", `'\''`) + "'" }
