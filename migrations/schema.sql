@@ -2,6 +2,13 @@
 
 -- Tables, indexes and triggers
 
+CREATE TABLE public.schema_migrations (
+    version integer NOT NULL,
+    name text NOT NULL,
+    sha256 text NOT NULL,
+    applied_at timestamp with time zone DEFAULT now() NOT NULL
+);
+
 CREATE TABLE public.account_names (
     carrier text NOT NULL,
     name text NOT NULL,
@@ -576,13 +583,6 @@ CREATE TABLE public.processes (
     release text
 )
 WITH (fillfactor='20');
-
-CREATE TABLE public.schema_migrations (
-    version integer NOT NULL,
-    name text NOT NULL,
-    sha256 text NOT NULL,
-    applied_at timestamp with time zone DEFAULT now() NOT NULL
-);
 
 CREATE TABLE public.erasure_queue (
     intent_id uuid NOT NULL
@@ -1928,7 +1928,7 @@ CREATE INDEX webhook_deliveries_given_up ON public.webhook_deliveries USING btre
 
 CREATE UNIQUE INDEX webhook_endpoints_active ON public.webhook_endpoints USING btree (caller_id, url) WHERE (disabled_at IS NULL);
 
-CREATE TRIGGER idempotency_keys_gate BEFORE UPDATE OF lease_token ON public.idempotency_keys FOR EACH ROW WHEN (((new.lease_token IS NOT NULL) AND (new.lease_token IS DISTINCT FROM old.lease_token) AND (COALESCE((NULLIF(current_setting('waybill.worker_schema'::text, true), ''::text))::integer, 0) < 65))) EXECUTE FUNCTION public.refuse_outdated_worker();
+CREATE TRIGGER idempotency_keys_gate BEFORE UPDATE OF lease_token ON public.idempotency_keys FOR EACH ROW WHEN (((new.lease_token IS NOT NULL) AND (new.lease_token IS DISTINCT FROM old.lease_token) AND (COALESCE((NULLIF(current_setting('waybill.worker_schema'::text, true), ''::text))::integer, 0) < 75) AND (COALESCE((NULLIF(current_setting('waybill.worker_schema'::text, true), ''::text))::integer, 0) < public.minimum_worker_schema(new.caller_id, new.idem_key)))) EXECUTE FUNCTION public.refuse_outdated_worker();
 
 CREATE TRIGGER invoices_take_their_lines AFTER DELETE ON public.invoices REFERENCING OLD TABLE AS gone FOR EACH STATEMENT EXECUTE FUNCTION public.delete_lines_of_invoices();
 
@@ -2222,6 +2222,23 @@ BEGIN
     RETURN NULL;
 END $function$;
 
+CREATE OR REPLACE FUNCTION public.minimum_worker_schema(caller text, key_name text)
+ RETURNS integer
+ LANGUAGE plpgsql
+ STABLE
+AS $function$
+BEGIN
+    IF NOT EXISTS (SELECT FROM recoveries) THEN
+        RETURN 65;
+    END IF;
+    RETURN CASE WHEN EXISTS (
+        SELECT FROM label_intents AS i
+        JOIN recoveries AS r ON i.created_at < coalesce(r.ended_at, 'infinity') OR i.recovery_id IS NOT NULL
+        WHERE i.caller_id = caller AND i.idem_key = key_name
+            AND skipped_alternatives_to_check(i.intent_id, least(r.lost_since, r.last_heartbeat)) IS NOT NULL
+    ) THEN 75 ELSE 65 END;
+END $function$;
+
 CREATE OR REPLACE FUNCTION public.number_month_close()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -2344,6 +2361,12 @@ BEGIN
     RAISE EXCEPTION 'label % has several pieces, which this program does not know: upgrade it', NEW.label_id;
 END $function$;
 
+CREATE OR REPLACE FUNCTION public.release_0_4_retired_at()
+ RETURNS timestamp with time zone
+ LANGUAGE sql
+ STABLE SECURITY DEFINER
+RETURN (SELECT m.applied_at FROM schema_migrations m WHERE (m.version = 75));
+
 CREATE OR REPLACE FUNCTION public.skip_overlapping_intent()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -2361,6 +2384,20 @@ BEGIN
         RETURN NULL;
     END IF;
     RETURN NEW;
+END $function$;
+
+CREATE OR REPLACE FUNCTION public.skipped_alternatives_to_check(intent uuid, lost_since timestamp with time zone)
+ RETURNS json
+ LANGUAGE plpgsql
+ STABLE STRICT
+AS $function$
+BEGIN
+    RETURN (
+        SELECT json_agg(json_build_object('carrier', c.choice_carrier, 'service', c.choice_service, 'reason', c.reason) ORDER BY c.call_id)
+        FROM carrier_calls AS c
+        WHERE c.intent_id = intent AND c.outcome = 'skipped' AND c.reason IN ('unsuitable_billing', 'unsuitable_packaging')
+            AND lost_since < release_0_4_retired_at()
+    );
 END $function$;
 
 CREATE OR REPLACE FUNCTION public.void_cancelled_purchase()

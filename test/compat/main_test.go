@@ -90,6 +90,7 @@ func TestReleases(t *testing.T) {
 		}
 		if isPrevious(t, released) {
 			run("WorkerUsesNoSkippedAlternative", testWorkerUsesNoSkippedAlternative)
+			run("WorkerLeavesALostOrderWithASkippedAlternative", testWorkerLeavesALostOrderWithASkippedAlternative)
 		}
 		// A process of these releases that is still running after the upgrade must not damage newer data.
 		if !includes(t, released, "e30978c4") {

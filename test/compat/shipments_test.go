@@ -169,6 +169,35 @@ func testWorkerUsesNoSkippedAlternative(t *testing.T, released string) {
 	}
 }
 
+// testWorkerLeavesALostOrderWithASkippedAlternative repeats an order whose label was bought at FedEx before the upgrade, and
+// then lost in a restore. The API now skips FedEx for that order, so the release's worker would buy a second label.
+func testWorkerLeavesALostOrderWithASkippedAlternative(t *testing.T, released string) {
+	sim, lostSince := startSimulator(t, simKind), time.Now().Format(time.RFC3339)
+	carriers := testfile.Temp(t, "carriers.yaml", sim.allKindsYAML())
+	lost := newStack(t, released, carriers)
+	lost.start("api", "serve")
+	lost.start("worker")
+	lost.finish(orderAt(1, "fedex", "FEDEX_GROUND"), http.StatusCreated)
+	lost.stop()
+
+	s := newStack(t, current, carriers)
+	s.shortenLease()
+	s.run(0, "api", "recovery", "begin", "--actor=ann", "--why=restore", "--lost-since", lostSince)
+	s.start("api", "serve")
+	repeat := simKind.order(1).or("in_order", "fedex", "FEDEX_GROUND").
+		with("billing", `{"payer": "third_party", "account": "R5T678", "postal_code": "10001", "country": "US"}`)
+	require.Equal(t, http.StatusAccepted, s.post(repeat).status)
+	s.tree = released
+	worker := s.start("worker")
+	s.awaitWaiting(repeat, "worker_outdated")
+	worker.Kill()
+
+	s.tree = current
+	s.start("worker")
+	s.awaitTrue(`(SELECT settled_by = 'person' FROM label_intents) IS TRUE`)
+	require.Len(t, sim.charged(), 1)
+}
+
 // testRegulatedGoods upgrades with each declaration on one order that is bought and one that is pending. Both builds must
 // send the declaration, and an open call must keep its bytes.
 func testRegulatedGoods(t *testing.T, released string) {

@@ -83,20 +83,12 @@ var Join = `
 				WHERE c.reference = i.reference AND c.result IN ('live', 'voided')
 				ORDER BY c.result, c.carrier LIMIT 1
 			) AS found,
-			` + skippedSQL + ` AS skipped
+			skipped_alternatives_to_check(i.intent_id, loss.since) AS skipped
 		FROM (SELECT) AS one
 		LEFT JOIN recovery_intents AS ri ON ri.intent_id = i.intent_id AND ri.recovery_id = i.recovery_id
 		WHERE EXISTS (SELECT FROM recoveries)
 		LIMIT 1
 	) AS parcel ON true`
-
-// skippedSQL selects Standing.Skipped. Releases before 0.5.0 skipped no alternative, and could buy until migration 0075.
-const skippedSQL = `(
-	SELECT json_agg(json_build_object('carrier', c.choice_carrier, 'service', c.choice_service, 'reason', c.reason) ORDER BY c.call_id)
-	FROM carrier_calls AS c
-	WHERE c.intent_id = i.intent_id AND c.outcome = 'skipped' AND starts_with(c.reason, 'unsuitable_')
-		AND loss.since < (SELECT m.applied_at FROM schema_migrations AS m WHERE m.version = 75)
-)`
 
 // SoldTwiceSQL is true if checks have found several live labels for an intent i.
 const SoldTwiceSQL = `(SELECT count(DISTINCT c.tracking_no) > 1 FROM recovery_checks AS c WHERE c.reference = i.reference AND c.result = 'live')`
