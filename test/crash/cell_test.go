@@ -145,6 +145,7 @@ type stage struct {
 	t        *testing.T
 	db, lent *pgxpool.Pool
 	dir      string
+	played   int
 
 	// events may outlive their cell, because a dead process retries a transaction until its patience ends.
 	events sync.WaitGroup
@@ -163,6 +164,20 @@ var sharedTables = []string{
 	"river_job", "intent_searches", "risked_calls", "recoveries", "carrier_accounts", "webhook_endpoints", "webhook_deliveries",
 	"dispatch_accounts", "dispatch_tickets", "dispatch_permits", "spend_reservations", "carrier_request_slots",
 	"manifest_forms", "manifest_labels", "manifest_batches", "manifests",
+}
+
+// cellsKept limits how many earlier cells have their orders in a stage's database. Some queries read whole tables, so
+// without a limit each cell would be slower than the one before.
+const cellsKept = 100
+
+// cleanUp prepares the stage for its next cell.
+func (st *stage) cleanUp() error {
+	sql := "DELETE FROM " + strings.Join(sharedTables, "; DELETE FROM ")
+	if st.played++; st.played%cellsKept == 0 {
+		sql = "TRUNCATE label_intents, idempotency_keys, labels, " + strings.Join(sharedTables, ", ") + " CASCADE"
+	}
+	_, err := st.db.Exec(ctx, sql)
+	return err
 }
 
 // orders makes order ids.
@@ -221,7 +236,7 @@ func (st *stage) play(c cell) outcome {
 		o.failure += "\n" + log.String()
 	}
 	s.listener.server.Close()
-	if _, err := st.db.Exec(ctx, "DELETE FROM "+strings.Join(sharedTables, "; DELETE FROM ")); err != nil {
+	if err := st.cleanUp(); err != nil {
 		o.failure += "\n" + err.Error()
 	}
 	o.took = time.Since(began)
