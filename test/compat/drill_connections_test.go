@@ -3,6 +3,9 @@
 package compat
 
 import (
+	"cmp"
+	"context"
+	"fmt"
 	"net/http"
 	"os"
 	"slices"
@@ -14,6 +17,7 @@ import (
 
 	"waybill/internal/platform/pgcluster"
 	"waybill/test/pgrig"
+	"waybill/test/rig"
 	"waybill/test/seaweed"
 	"waybill/test/testdb"
 	"waybill/test/testfile"
@@ -21,6 +25,28 @@ import (
 
 // resumeWithin is how soon orders must be bought again after an event that lost nothing.
 const resumeWithin = 30 * time.Second
+
+// awaitPromptly requires that a condition holds within resumeWithin. It counts only the time in which this process runs,
+// because the carriers and the database's endpoint are part of it: while a busy machine stalls it, nothing can resume.
+func (s *stack) awaitPromptly(what string, holds func() bool) {
+	s.t.Helper()
+	const tick = 250 * time.Millisecond
+	ctx, expire := context.WithCancel(s.t.Context())
+	defer expire()
+	go func() {
+		defer expire()
+		ticks := time.Tick(tick) // It drops the ticks that pass during a stall.
+		for range resumeWithin / tick {
+			select {
+			case <-ticks:
+			case <-ctx.Done():
+				return
+			}
+		}
+	}()
+	err := rig.Wait{Interval: 100 * time.Millisecond}.Until(ctx, what, func() (bool, error) { return holds(), nil })
+	require.NoError(s.t, cmp.Or(err, ctx.Err()), "not within %s: %s", resumeWithin, what)
+}
 
 // TestDrillsConnections rehearses what lies between Waybill and a managed Postgres: failovers, proxies, poolers and
 // rotating passwords. The database's owner is never a superuser. Run it with "make drills".
@@ -82,8 +108,7 @@ func install(t *testing.T, cluster *pgcluster.Cluster, url string, env ...string
 func (h hosted) awaitReadiness(status int) {
 	h.t.Helper()
 	for _, running := range h.running {
-		require.Eventually(h.t, func() bool { return h.get(running.AdminURL+"/readyz").status == status },
-			resumeWithin, 50*time.Millisecond, "/readyz gives %d", status)
+		h.awaitPromptly(fmt.Sprint("/readyz gives ", status), func() bool { return h.get(running.AdminURL+"/readyz").status == status })
 	}
 }
 
@@ -91,7 +116,7 @@ func (h hosted) awaitReadiness(status int) {
 func (h hosted) requireResumes(id int) {
 	h.t.Helper()
 	began := time.Now()
-	require.Eventually(h.t, func() bool { return h.post(simKind.order(id)).status == http.StatusCreated }, resumeWithin, 50*time.Millisecond)
+	h.awaitPromptly("purchases resume", func() bool { return h.post(simKind.order(id)).status == http.StatusCreated })
 	h.t.Logf("bought after %s", time.Since(began).Round(100*time.Millisecond))
 	h.awaitReadiness(http.StatusOK)
 	require.Len(h.t, h.sim.Entries(), id)

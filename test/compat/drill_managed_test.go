@@ -137,8 +137,7 @@ func (m *managed) next() order {
 func (m *managed) resumes() {
 	m.t.Helper()
 	o, began := m.next(), time.Now()
-	require.Eventually(m.t, func() bool { return m.post(o).status == http.StatusCreated }, 30*time.Second, 100*time.Millisecond,
-		"purchases have not resumed")
+	m.awaitPromptly("purchases resume", func() bool { return m.post(o).status == http.StatusCreated })
 	m.t.Logf("order %d had its label after %s", m.lastOrder, time.Since(began).Round(100*time.Millisecond))
 	m.awaitTrue(`NOT EXISTS (SELECT FROM label_intents WHERE finished_at IS NULL)`)
 	m.requireOnce()

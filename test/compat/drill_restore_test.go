@@ -95,8 +95,9 @@ func loseAndRecover(t *testing.T, s *site, backUp func(), restore func(time.Time
 
 // TestDrillsOfABusyRestore loses 100 orders each at USPS, UPS and EasyPost, and the void of one label at each. No
 // repeated or new order may need manual review, and the ledgers must gain only the new orders.
+//
+//nolint:paralleltest // Its load would starve the drills that depend on timely heartbeats.
 func TestDrillsOfABusyRestore(t *testing.T) {
-	t.Parallel()
 	w := newWarehouse(t)
 	voided := w.orders(1)
 	w.buyAll(voided)

@@ -23,8 +23,9 @@ import (
 
 // TestDrillsSmallServer runs an API, a worker, commands and the nightly run together, with the default pool sizes, on a
 // server that leaves its owner 22 connections. The server must refuse none of them.
+//
+//nolint:paralleltest // Its load would starve the drills that depend on timely heartbeats.
 func TestDrillsSmallServer(t *testing.T) {
-	t.Parallel()
 	log, err := os.Create(filepath.Join(t.TempDir(), "postgres.log"))
 	require.NoError(t, err)
 	t.Cleanup(func() { _ = log.Close() })
