@@ -126,7 +126,7 @@ func (p payment) sort(r *sheet.Row, shipment bool, cents int64) (kind invoice.Ki
 		return invoice.Adjustment, true
 	case (charge == "refund" || charge == "partial_refund") && cents <= 0:
 		return invoice.VoidCredit, false
-	case charge == "service_fee" && (shipment || r.Money(p.postage, billedIn).Cents > 0):
+	case charge == "service_fee" && (shipment || p.hasPostage(r, cents)):
 		return invoice.Freight, false
 	case charge == "insurance" && shipment:
 		return invoice.Accessorial, false
@@ -140,4 +140,15 @@ func (p payment) sort(r *sheet.Row, shipment bool, cents int64) (kind invoice.Ki
 		return invoice.Transfer, false
 	}
 	return invoice.TaxKind(charge), false
+}
+
+// maxServiceFee is the largest amount, in cents, that is taken for a fee and not for a parcel's postage.
+const maxServiceFee = 100
+
+// hasPostage reports whether a service_fee includes postage. In a log without that column, only the amount can show it.
+func (p payment) hasPostage(r *sheet.Row, cents int64) bool {
+	if !p.postage.Present() {
+		return cents > maxServiceFee
+	}
+	return r.Money(p.postage, billedIn).Cents > 0
 }

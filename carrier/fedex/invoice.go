@@ -58,7 +58,7 @@ type billing struct {
 	dateOrder string
 
 	account, invoiceNo, invoiceDate, dueDate, currency, total, prefix, trackingNo, net, transportation,
-	service, ground, shipDate, master, crossRef, crossRefPrefix sheet.Col
+	service, ground, shipDate, master, piece, crossRef, crossRefPrefix sheet.Col
 	references []sheet.Col
 	pairs      []sheet.Pair
 }
@@ -79,6 +79,7 @@ func unitedStates(h *sheet.Header) billing {
 		ground:         h.Optional("Ground Service"),
 		shipDate:       h.Optional("Shipment Date"),
 		master:         h.Optional("TDMasterTrackingID", "MPS Package ID"),
+		piece:          h.Optional("MPS Package ID"),
 		crossRef:       h.Optional("CrossRefTrackingID"),
 		crossRefPrefix: h.Optional("CrossRefTrackingID Prefix"),
 		references: []sheet.Col{
@@ -102,6 +103,7 @@ func elsewhere(h *sheet.Header) billing {
 		service:     h.Optional("Service Type", "Service"),
 		shipDate:    h.Optional("Ship Date", "Shipment Date"),
 		master:      h.Optional("Master Air Waybill Number"),
+		piece:       h.Optional("MPS Package Tracking ID"),
 		references: []sheet.Col{
 			h.Optional("Shipper Reference 1"), h.Optional("Shipper Reference 2"), h.Optional("Shipper Reference 3"),
 		},
@@ -168,8 +170,13 @@ func (b billing) read(r *sheet.Row, lines []invoice.Line) []invoice.Line {
 	if base.MasterTrackingNo == base.TrackingNo {
 		base.MasterTrackingNo = ""
 	}
-	net := r.NeedMoney(b.net, currency)
-	return append(lines, b.breakDown(r, base, net)...)
+	charges := b.breakDown(r, base, r.Money(b.net, currency))
+	// A shipment with several pieces has one priced row, and a row without amounts for each piece.
+	isPiece := r.Text(b.piece) != "" || r.Text(b.master) != ""
+	if !isPiece || r.Money(b.transportation, currency).Cents != 0 || slices.ContainsFunc(charges, func(l invoice.Line) bool { return l.Amount.Cents != 0 }) {
+		r.NeedText(b.net)
+	}
+	return append(lines, charges...)
 }
 
 // breakDown makes the lines of a row's charges. What the charges say and the net amount does not, or the other

@@ -3,6 +3,7 @@ package usps
 import (
 	"cmp"
 	"io"
+	"strings"
 
 	"waybill/internal/contract/trackingno"
 	"waybill/reconcile/invoice"
@@ -24,12 +25,16 @@ func (Transactions) Name() string { return "usps-eps" }
 
 // Detect recognises the file by its headings.
 func (Transactions) Detect(head []byte) bool {
-	return sheet.Head(head).Has("EPS Transaction ID", "Transaction Type", "Transaction Amount")
+	h := sheet.Head(head)
+	return h.Has("EPS Transaction ID", "Transaction Type", "Transaction Amount") || h.Has("epsTranId", "tranType", "tranAmt")
 }
 
 // transactions is where a file keeps what we read.
 type transactions struct {
-	account, id, amount, date, kind, pic, reference1, reference2, dispute sheet.Col
+	account, id, amount, date, kind, pic, reference1, reference2, dispute, postage, reason sheet.Col
+
+	// parcels has the first parcel of each recent transaction that was read without postage.
+	parcels map[string]string
 }
 
 // Read implements [invoice.Dialect].
@@ -39,22 +44,25 @@ func (Transactions) Read(r io.Reader, sink invoice.Sink) error {
 		return err
 	}
 	t := transactions{
-		account:    h.Account("EPS Account #", "EPS Account Number"),
-		id:         h.Need("EPS Transaction ID"),
-		amount:     h.Need("Transaction Amount"),
-		date:       h.Need("Transaction Date/Time", "Transaction Date"),
-		kind:       h.Need("Transaction Type"),
+		account:    h.Account("EPS Account #", "EPS Account Number", "epsAcctNum"),
+		id:         h.Need("EPS Transaction ID", "epsTranId"),
+		amount:     h.Need("Transaction Amount", "tranAmt"),
+		date:       h.Need("Transaction Date/Time", "Transaction Date", "tranDate"),
+		kind:       h.Need("Transaction Type", "tranType"),
 		pic:        h.Need("Package Identification Code (PIC)", "Package Identification Code", "PIC"),
-		reference1: h.Optional("Cust Ref Num1"),
-		reference2: h.Optional("Cust Ref Num2"),
-		dispute:    h.Optional("Dispute ID"),
+		reference1: h.Optional("Cust Ref Num1", "custRefNum1"),
+		reference2: h.Optional("Cust Ref Num2", "custRefNum2"),
+		dispute:    h.Optional("Dispute ID", "disputeId"),
+		postage:    h.Optional("Postage"),
+		reason:     h.Optional("Reason", "assessmentType"),
+		parcels:    make(map[string]string),
 	}
 	if err := h.Check(); err != nil {
 		return err
 	}
 	rows.Sign("$")
 	rows.UsualDateOrder(sheet.MonthFirst)
-	if err := cmp.Or(rows.LearnMoney(t.amount), rows.LearnDays(t.date)); err != nil {
+	if err := cmp.Or(rows.LearnMoney(t.amount, t.postage), rows.LearnDays(t.date)); err != nil {
 		return err
 	}
 	return rows.Each(sink, t.read)
@@ -77,8 +85,45 @@ func (t transactions) read(r *sheet.Row, lines []invoice.Line) []invoice.Line {
 		Unstated:    true,
 		Origin:      invoice.Feed,
 	}
+	line.Amount.Cents = t.share(r, line)
 	sortTransaction(r, &line, r.ID(t.dispute) != "")
+	if line.Kind == invoice.VoidCredit && t.hasReason(r, "POSTAGEDELTA") { // It corrects a weight or a zone.
+		line.Kind, line.Correction = invoice.Adjustment, true
+	}
 	return append(lines, line)
+}
+
+func (t transactions) hasReason(r *sheet.Row, word string) bool {
+	return strings.Contains(strings.ToUpper(r.Text(t.reason)), word)
+}
+
+// maxRemembered bounds the memory of [transactions.parcels].
+const maxRemembered = 100_000
+
+// share returns a row's part of its transaction. A transaction for several parcels has a row for each, and repeats its whole
+// amount on all of them.
+func (t transactions) share(r *sheet.Row, line invoice.Line) int64 {
+	switch postage := r.Money(t.postage, "USD").Cents; {
+	case line.Amount.Cents == 0:
+		return 0
+	case postage > 0 && line.Amount.Cents < 0:
+		return -postage
+	case postage != 0, r.Text(t.postage) != "" && t.hasReason(r, "AGGREGATED"):
+		return postage
+	}
+	if len(t.parcels) == maxRemembered {
+		clear(t.parcels)
+	}
+	key := line.Account + " " + line.LineNo + " " + line.Amount.Decimal()
+	first, seen := t.parcels[key]
+	if !seen {
+		t.parcels[key] = strings.Clone(line.TrackingNo)
+	}
+	if seen && first != line.TrackingNo || t.postage.Present() && t.hasReason(r, "AGGREGATED") {
+		r.Complain(invoice.FieldMissing, "Postage",
+			"the transaction combines parcels, but this row has no postage of its own: export the transactions again with the column Postage")
+	}
+	return line.Amount.Cents
 }
 
 var transactionTypes = invoice.NewChargeTable(map[invoice.Kind]string{

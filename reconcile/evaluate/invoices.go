@@ -97,11 +97,15 @@ const mergeQuery = `
 		FROM {lines} AS s
 		WHERE invoice_id = ANY ($2) AND NOT EXISTS (SELECT FROM reconcile_merges WHERE merge_key = $1)
 		GROUP BY invoice_id, row_no
+	), parcel_rows AS (
+		-- A transaction for several parcels has a row for each.
+		SELECT *, CASE WHEN min(nullif(tracking_no, '')) OVER same <> max(tracking_no) OVER same THEN reconcile_key(tracking_no) END AS parcel
+		FROM source_rows WINDOW same AS (PARTITION BY identity)
 	), ranked AS (
 		SELECT *, (row_number() OVER same = 1)::integer AS counts, cents NOT IN (0, lag(cents, 1, cents) OVER same) AS conflict
-		FROM (SELECT *, row_number() OVER (PARTITION BY identity, invoice_id ORDER BY abs(cents) DESC, row_no) AS nth FROM source_rows) AS r
+		FROM (SELECT *, row_number() OVER (PARTITION BY identity, parcel, invoice_id ORDER BY abs(cents) DESC, row_no) AS nth FROM parcel_rows) AS r
 		WINDOW same AS (
-			PARTITION BY identity, nth
+			PARTITION BY identity, parcel, nth
 			ORDER BY abs(cents) DESC, cents DESC, lines DESC, tracking_no DESC,
 				CASE WHEN $3 THEN invoice_id ELSE array_position($2, invoice_id) END
 		)

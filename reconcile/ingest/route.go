@@ -26,7 +26,7 @@ func LoadEntries(path string) ([]Entry, error) {
 	listed, err := catalog.Accounts(path)
 	entries := make([]Entry, len(listed))
 	for i, a := range listed {
-		entries[i] = Entry{Name: a.Name, Kind: a.Kind, Accounts: []string{a.Number}}
+		entries[i] = Entry{Name: a.Name, Kind: strings.ToLower(strings.TrimSpace(a.Kind)), Accounts: []string{a.Number}}
 	}
 	return entries, err
 }

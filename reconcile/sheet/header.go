@@ -45,6 +45,9 @@ type Header struct {
 	missing  []string
 	repeated []string
 	table    *Table
+
+	// reordered is true if the names and amounts of charges cannot be paired.
+	reordered bool
 }
 
 // OpenNamed opens a file whose first row names its columns.
@@ -122,7 +125,8 @@ func (h *Header) Account(name string, others ...string) Col {
 }
 
 // Pairs returns the repeated pairs of columns that hold a charge's name and amount. It goes by position after the first
-// pair, because spreadsheet programs rename repeated headings in different ways.
+// pair, because spreadsheet programs rename repeated headings in different ways. If the columns have been reordered,
+// [Header.Check] fails.
 func (h *Header) Pairs(label, amount string) []Pair {
 	var pairs []Pair
 	for i := 0; i+1 < len(h.names); i++ {
@@ -132,7 +136,27 @@ func (h *Header) Pairs(label, amount string) []Pair {
 			i++
 		}
 	}
+	h.reordered = h.reordered || h.hasUnread(label) && h.hasUnread(amount) || !h.numberedAlike(pairs)
 	return pairs
+}
+
+func (h *Header) hasUnread(base string) bool {
+	for i, name := range h.names {
+		if !h.read[i] && isNumbered(name, columnName(base)) {
+			return true
+		}
+	}
+	return false
+}
+
+// numberedAlike reports whether the numbers in the headings put the names and the amounts of pairs in the same order.
+func (h *Header) numberedAlike(pairs []Pair) bool {
+	compare := func(a, b Col) int {
+		x, y := h.names[a.at-1], h.names[b.at-1]
+		return cmp.Or(cmp.Compare(len(x), len(y)), cmp.Compare(x, y))
+	}
+	byLabel := slices.SortedFunc(slices.Values(pairs), func(a, b Pair) int { return cmp.Or(compare(a.Label, b.Label), compare(a.Amount, b.Amount)) })
+	return slices.IsSortedFunc(byLabel, func(a, b Pair) int { return compare(a.Amount, b.Amount) })
 }
 
 // Pair is the two columns with a charge's name and amount.
@@ -154,6 +178,9 @@ func (h *Header) Check() error {
 	h.table.Recognised = len(h.read) - len(h.Ignored())
 	if len(h.repeated) > 0 {
 		return &invoice.FileError{Fault: invoice.ColumnMissing, Advice: "the header names " + h.repeated[0] + " twice: rename or remove one"}
+	}
+	if h.reordered {
+		return invoice.Unreadable("the columns have been reordered, so the charges' names no longer precede their amounts: replace the file with an unchanged download")
 	}
 	if h.missing == nil {
 		return nil
