@@ -14,8 +14,6 @@ func (a *audit) postAfterPrice(l *Label, entries, priced []*entry) {
 		case slices.ContainsFunc(priced, func(p *entry) bool { return p.key == e.key }):
 		case sum(price).Cents < 0:
 			refunds = slices.Concat(refunds, price)
-		case e.billsAgain() && a.repeatsPrice(e, priced[0]):
-			a.postBilledTwice(l, price, priced[0])
 		default:
 			corrections = slices.Concat(corrections, price)
 		}
@@ -33,25 +31,6 @@ func (a *audit) postAfterPrice(l *Label, entries, priced []*entry) {
 }
 
 func refundsFreight(c *Charge) bool { return c.Kind == invoice.Freight || c.Kind == invoice.VoidCredit }
-
-// repeatsPrice reports whether further freight is a double charge. Less than half of the first charge is a correction that
-// the carrier has printed as freight.
-func (a *audit) repeatsPrice(e, first *entry) bool {
-	return e.key.Currency != first.key.Currency || 2*sum(e.price()).Cents >= sum(first.price()).Cents ||
-		a.decided(aboutLines(BilledTwice, Error, OnAnotherInvoice, e.price()).ID)
-}
-
-// postBilledTwice questions a further charge for a parcel.
-func (a *audit) postBilledTwice(l *Label, lines []*Charge, first *entry) {
-	f := aboutLines(BilledTwice, Error, OnAnotherInvoice, lines).nothingExpected()
-	switch f.OtherInvoiceNo = first.key.InvoiceNo; {
-	case f.OtherInvoiceNo == f.InvoiceNo:
-		f.Why = TwiceOnOneInvoice
-	case l.hasNumber(lines[0].OriginalTrackingNo) && !slices.ContainsFunc(first.price(), func(c *Charge) bool { return bare(c.TrackingNo) == bare(f.TrackingNo) }):
-		f.Why, f.Cause = UnderAnotherNumber, CauseReturn
-	}
-	a.question(l, lines, Duplicate, f)
-}
 
 func (a *audit) postReversals(l *Label, e *entry) {
 	for _, reversal := range e.reversals {
@@ -102,7 +81,7 @@ func (a *audit) postCorrections(l *Label, lines []*Charge, withPrice bool) {
 func (a *audit) settlesCharge(l *Label, c *Charge, corrections []*Charge) bool {
 	return c.Amount.Cents < 0 && !slices.ContainsFunc(corrections, func(o *Charge) bool { return o.Kind == c.Kind && o.Amount.Cents > 0 }) &&
 		slices.ContainsFunc(a.postings, func(p *posting) bool {
-			return p.label == l && (p.judged || p.questioned > 0) && p.excess == -c.Amount.Cents
+			return p.label == l && (p.judged || p.questioned > 0) && p.excess == -c.Amount.Cents && (!p.isRepeat || p.date() <= c.InvoiceDate)
 		})
 }
 

@@ -3,9 +3,11 @@ package reconcile
 import (
 	"slices"
 	"strconv"
+
+	"waybill/reconcile/invoice"
 )
 
-// Credit is a credit that belongs to no label, so that a person may allocate it to any charge of its account.
+// Credit is a credit that no label explains in full, so that a person may allocate it to any charge of its account.
 type Credit struct {
 	ID string
 	// Line is the credit's largest line.
@@ -160,13 +162,32 @@ func (a *audit) allocate(al Allocation, charge *posting) {
 
 // listCredits lists the credits that a person can allocate.
 func (a *audit) listCredits() {
-	for _, p := range filter(a.postings, func(p *posting) bool { return p.isCredit && p.label == nil && p.amount < 0 && !p.refundsApproved }) {
+	for _, p := range filter(a.postings, func(p *posting) bool {
+		return p.isCredit && p.amount < 0 && !p.refundsApproved && (p.label == nil || a.mayBeLump(p))
+	}) {
 		if p.finding.Why == BeforeSince && p.lines[0].number() != "" && p.open == -p.amount {
 			continue // It corrects a parcel whose charges are approved.
 		}
-		tax := max(-p.tax.cents, 0)
-		a.Credits = append(a.Credits, Credit{ID: p.creditID(), Line: largest(p.lines), Cents: tax - p.amount, Tax: tax})
+		net := -p.amount - p.returnsRoutine
+		tax := max(prorate(p.tax.cents, net, p.amount), 0)
+		a.Credits = append(a.Credits, Credit{ID: p.creditID(), Line: largest(p.lines), Cents: net + tax, Tax: tax})
 	}
+}
+
+// mayBeLump reports whether a credit that names a label may also be for other parcels. Carriers print a lump sum under the first
+// of its tracking numbers.
+func (a *audit) mayBeLump(p *posting) bool {
+	if a.Allocations != nil {
+		if _, allocated := a.Allocations.assigned[p.creditID()]; allocated {
+			return true
+		}
+	}
+	kind := largest(p.lines).Kind
+	if p.open <= p.returnsRoutine || p.label.free() && kind == invoice.VoidCredit {
+		return false
+	}
+	// A lower weight or surcharge explains itself, but a general credit beyond the parcel's own overcharge does not.
+	return p.exceedsCharges || kind == invoice.Unknown || kind == invoice.Adjustment && (len(p.applications) > 0 || p.returnsRoutine > 0)
 }
 
 // Prorate returns amount * part / whole, rounded half away from zero, or 0 if whole is 0.

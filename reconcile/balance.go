@@ -40,12 +40,16 @@ func (a *audit) close() Verdict {
 		for _, c := range filter(p.lines, func(*Charge) bool { return p.disputes == nil }) {
 			a.Placements = append(a.Placements, Placement{Charge: c, Bucket: bucketOf(c, p.bucket), Label: a.labelOf[c]})
 		}
+		p.describeParts()
 		if !p.isCredit && p.credited() > 0 && p.open+p.openTax == 0 {
 			a.Settled = append(a.Settled, p.finding)
 		}
 		if p.finding = a.explain(p); p.finding.ID != "" {
 			a.Findings = append(a.Findings, p.finding)
 		}
+	}
+	if len(a.repeated) > 0 { // Repeats were posted first.
+		slices.SortStableFunc(a.Findings, func(x, y Finding) int { return cmp.Compare(x.InvoiceDate, y.InvoiceDate) })
 	}
 	for _, postings := range groupBy(filter(a.postings, func(p *posting) bool { return len(p.lines) > 0 }), (*posting).balanceKey) {
 		a.Balances = append(a.Balances, a.balance(postings))
@@ -115,7 +119,8 @@ func (a *audit) flagExcessCredits() {
 				returned := min(p.spareTax, max(tax, 0))
 				charged, tax = charged-returned, tax-returned
 			}
-			if charged -= p.open; charged < 0 && !p.finding.needsReview() {
+			charged -= p.open
+			if p.exceedsCharges = charged < 0; p.exceedsCharges && !p.finding.needsReview() {
 				if p.finding.Kind == CreditUnexpected {
 					p.finding.Severity, p.finding.Why = Warning, CreditAboveCharges
 					continue

@@ -88,6 +88,8 @@ type CauseTotal struct {
 	Routine Sum
 	// FindingID names the [SmallDifferences] finding that questions Routine, or is empty.
 	FindingID string `json:",omitempty"`
+	// Withheld is the part of Sum that findings withhold now. It is not stored, because a decision changes it.
+	Withheld int64 `json:"-"`
 }
 
 // causeOfLine returns the cause that a line states.

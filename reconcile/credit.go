@@ -15,7 +15,7 @@ func (a *audit) applyCredits() {
 		charges := filter(postings, func(p *posting) bool { return !p.isCredit })
 		for _, credit := range filter(postings, func(p *posting) bool { return p.isCredit }) {
 			// A later charge is a new claim. It must not hide behind a credit for something else.
-			open := filter(charges, func(p *posting) bool { return p.open+p.openTax > 0 && (credit.anyDate || p.date() <= credit.date()) })
+			open := filter(charges, func(p *posting) bool { return p.open+p.openTax > 0 && credit.reaches(p) })
 			if credit.lines[0].number() == "" {
 				a.applyToAccount(credit, open)
 				continue
@@ -29,10 +29,19 @@ func (a *audit) applyCredits() {
 	}
 }
 
+// reaches reports whether the date of the credit p lets it settle a charge. Without a label, nothing shows that an earlier credit
+// is for a repeat.
+func (p *posting) reaches(charge *posting) bool {
+	return charge.date() <= p.date() || p.anyDate && (p.label != nil || !charge.isRepeat)
+}
+
 // ownPieceFirst returns the charges to try a credit on, in turn. For a label with several pieces, these are the
 // charges of the piece that the credit names, the overcharge of the whole shipment, and then all charges.
 func ownPieceFirst(credit *posting, open []*posting) [][]*posting {
 	l := credit.label
+	if l != nil && l.free() { // A refund is for the charge that awaits it, and must not release that charge's repeat.
+		return [][]*posting{filter(open, func(p *posting) bool { return !p.isRepeat }), open}
+	}
 	if l == nil || l.Pieces == "" {
 		return [][]*posting{open}
 	}
@@ -109,7 +118,7 @@ func (p *posting) equals(credit *posting) bool {
 }
 
 // applyExactly applies a credit to the nearest charge of its own label that has its exact amount. Among
-// equally likely charges, it prefers a held one.
+// equally likely charges, it prefers a held one, and then a repeat.
 func (a *audit) applyExactly(credit *posting, charges []*posting) {
 	exact := filter(nearestFirst(charges, credit.date(), (*posting).date), func(p *posting) bool {
 		return p.label == credit.label && p.equals(credit)
@@ -118,6 +127,7 @@ func (a *audit) applyExactly(credit *posting, charges []*posting) {
 		return
 	}
 	likely := groupBy(exact, func(p *posting) int { return cmp.Compare(p.date(), credit.date()) })[0]
+	slices.SortStableFunc(likely, func(x, y *posting) int { return trueFirst(x.isRepeat, y.isRepeat) })
 	p := likely[max(slices.IndexFunc(likely, func(p *posting) bool { return a.unapproved(p) > 0 }), 0)]
 	a.apply(credit, p, p.open+p.openTax)
 }
@@ -137,9 +147,10 @@ func (a *audit) spread(credit *posting, charges []*posting) {
 	}
 }
 
-// unapproved returns the open amount of a charge beyond what a person has approved.
+// unapproved returns the open amount of a charge beyond what a person has approved. If only tax was left to approve, credits
+// had already reached the tax, and must do so again.
 func (a *audit) unapproved(p *posting) int64 {
-	if approved, ok := a.Approvals[p.finding.ID]; ok {
+	if approved := a.Approvals[p.finding.ID]; approved.Amount() != 0 {
 		return max(p.open-approved.Amount(), 0)
 	}
 	return p.open + p.openTax

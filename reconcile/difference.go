@@ -3,6 +3,9 @@ package reconcile
 import (
 	"cmp"
 	"slices"
+
+	"waybill/reconcile/internal/breakdown"
+	"waybill/reconcile/invoice"
 )
 
 // Difference is what one invoice bills a parcel or an account beyond the quote, for one cause. Amounts are in minor units.
@@ -31,7 +34,7 @@ func (a *audit) listDifferences() {
 	}
 	index := make(map[key]int)
 	for _, p := range filter(a.postings, func(p *posting) bool { return p.excess != 0 && classOf(p.lines[0].Line) != classCustoms }) {
-		for _, d := range p.differences(a.creditRoutine(p)) {
+		for _, d := range p.differences(a.sharesOf(p), a.creditRoutine(p)) {
 			k := key{InvoiceKey: d.Line.invoiceKey(), label: p.label, cause: d.Cause}
 			if p.label == nil {
 				k.line = d.Line
@@ -46,21 +49,81 @@ func (a *audit) listDifferences() {
 	}
 }
 
-// differences divides an approved excess among its causes, so that one cause cannot hide another. The credited amount goes to
-// the share that equals it, or else to the smallest shares first. A withheld excess has the one cause of its finding.
-func (p *posting) differences(credited int64) (all []Difference) {
-	shares := slices.Clone(p.shares)
-	if len(shares) == 0 || p.routine != p.excess {
-		shares = []causeShare{{cause: cmp.Or(p.cause, CauseCredit), cents: p.excess}}
+// itemise divides a posting's excess among its lines. Fuel has the cause of the charge that it is printed below.
+func (p *posting) itemise() (shares []causeShare) {
+	cause := cmp.Or(p.cause, CauseCredit)
+	switch {
+	case p.merged != nil:
+		return p.merged
+	case p.shares != nil:
+		return p.shares
+	case p.excess != p.amount:
+		return []causeShare{{cause, p.excess, largest(p.lines)}}
 	}
+	// A recalculation, which has negative lines, is one difference.
+	byLine := p.judged && !slices.ContainsFunc(p.lines, func(c *Charge) bool { return c.Amount.Cents < 0 })
+	for _, c := range slices.SortedStableFunc(slices.Values(p.lines), func(x, y *Charge) int { return cmp.Compare(x.Source.Row, y.Source.Row) }) {
+		if byLine && c.Kind != invoice.Fuel {
+			cause = causeOfLine(c)
+		}
+		if c.Amount.Cents != 0 {
+			shares = append(shares, causeShare{cause, c.Amount.Cents, c})
+		}
+	}
+	return shares
+}
+
+// describeParts lists the charges of a questioned posting in its finding.
+func (p *posting) describeParts() {
+	if p.questioned == 0 || p.finding.Kind == SmallDifferences {
+		return
+	}
+	var parts breakdown.Parts
+	shares := []causeShare{{p.finding.CauseOrKind(), p.questioned, p.lines[0]}}
+	if p.disputes == nil {
+		shares = p.itemise()
+	} else if p.disputes.excess == p.disputes.amount {
+		shares[0].cause = p.disputes.cause
+	}
+	for _, s := range shares {
+		if classOf(s.line.Line) == classCustoms {
+			s.cause = Cause(TaxOrDuty)
+		}
+		parts = append(parts, breakdown.Part{Cause: string(s.cause), Text: cmp.Or(s.line.Text, string(s.line.Kind)), Cents: s.cents})
+	}
+	if len(parts) > 1 || len(parts) == 1 && parts[0].Cause != string(p.finding.CauseOrKind()) {
+		p.finding.Parts = &parts
+	}
+}
+
+// sharesOf returns one share of a posting's excess for each cause. Routine corrections stay under their largest cause if a stored
+// finding about one cause has counted them so.
+func (a *audit) sharesOf(p *posting) (shares []causeShare) {
+	for _, same := range groupBy(p.itemise(), func(s causeShare) Cause { return s.cause }) {
+		for _, s := range same[1:] {
+			same[0].cents += s.cents
+		}
+		shares = append(shares, same[0])
+	}
+	if len(shares) > 1 && p.routine > 0 && (p.shares == nil || p.routine != p.excess) &&
+		slices.ContainsFunc(shares, func(s causeShare) bool { return a.isStoredTogether(p.lines[0].invoiceKey(), s.cause) }) {
+		return []causeShare{{cause: p.cause, cents: p.excess}}
+	}
+	return shares
+}
+
+// differences returns a difference for each share. The credited amount goes to the share that equals it, or else to the
+// smallest shares first.
+func (p *posting) differences(shares []causeShare, credited int64) (all []Difference) {
+	routine := p.routine
 	slices.SortStableFunc(shares, func(x, y causeShare) int {
 		return cmp.Or(trueFirst(x.cents == credited, y.cents == credited), cmp.Compare(x.cents, y.cents))
 	})
 	for _, s := range shares {
-		d := Difference{Line: p.lines[0], Cause: s.cause, Cents: s.cents, Routine: max(min(p.routine, s.cents), 0), Quoted: p.quote.Cents, Late: p.late}
+		d := Difference{Line: p.lines[0], Cause: s.cause, Cents: s.cents, Routine: max(min(routine, s.cents), 0), Quoted: p.quote.Cents, Late: p.late}
 		d.Credited = min(credited, d.Routine)
 		d.Tax = max(prorate(p.tax.cents, d.Routine-d.Credited, p.amount), 0)
-		all, credited = append(all, d), credited-d.Credited
+		all, credited, routine = append(all, d), credited-d.Credited, routine-d.Routine
 	}
 	return all
 }

@@ -58,7 +58,7 @@ type entry struct {
 	key   InvoiceKey
 	date  invoice.Date
 	lines [classes][]*Charge
-	// reversals hold the price lines that mirror another charge. See [audit.separateReversals].
+	// reversals hold the price lines that mirror another charge. See [separateReversals].
 	reversals [][]*Charge
 	// reversed is the part of the price that reversals on any invoice take back.
 	reversed int64
@@ -81,6 +81,8 @@ func entriesOf(charges []*Charge) []*entry {
 
 func (e *entry) price() []*Charge { return e.lines[classPrice] }
 
+func (e *entry) all() []*Charge { return slices.Concat(e.lines[:]...) }
+
 func (e *entry) hasFreight() bool { return slices.ContainsFunc(e.price(), isFreight) }
 
 // billsFreight reports whether the entry charges for carriage. A label needs exactly one such entry.
@@ -102,26 +104,6 @@ func (c *Charge) invoiceKey() InvoiceKey { return keyOf(c.Line) }
 
 // number is the tracking number of the line's parcel, or else of its shipment.
 func (c *Charge) number() string { return cmp.Or(c.TrackingNo, c.MasterTrackingNo) }
-
-// sameCharge reports whether two lines differ only in their position.
-func sameCharge(a, b *Charge) bool {
-	return a.Kind == b.Kind && a.Text == b.Text && a.Amount == b.Amount && a.TrackingNo == b.TrackingNo
-}
-
-// repeatedLines returns the second occurrences of equal lines, then the third, and so on.
-func repeatedLines(lines []*Charge) (repeats [][]*Charge) {
-	for i, c := range lines {
-		earlier := count(lines[:i], func(o *Charge) bool { return sameCharge(o, c) })
-		if earlier == 0 || c.Amount.Cents == 0 {
-			continue
-		}
-		for len(repeats) < earlier {
-			repeats = append(repeats, nil)
-		}
-		repeats[earlier-1] = append(repeats[earlier-1], c)
-	}
-	return repeats
-}
 
 // sum adds lines of one currency.
 func sum(charges []*Charge) carrier.Money {

@@ -92,6 +92,7 @@ func (a *audit) withholdAsOne(parts []*posting, id string) {
 	first := parts[0]
 	f := slices.MaxFunc(parts, func(x, y *posting) int { return cmp.Compare(x.excess, y.excess) }).finding
 	for _, p := range parts[1:] {
+		first.merged = slices.Concat(first.itemise(), p.itemise())
 		first.lines, first.amount, first.excess = slices.Concat(first.lines, p.lines), first.amount+p.amount, first.excess+p.excess
 		first.tax = levy{first.tax.cents + p.tax.cents, first.tax.estimated || p.tax.estimated}
 		f.ID, p.allowed = id, 0
@@ -177,5 +178,9 @@ func (r Rules) decided(id string) bool {
 		return decided
 	}
 	_, approved := r.Approvals[id]
-	return approved || r.Allocations != nil && slices.ContainsFunc(r.Allocations.byFinding[id], func(al Allocation) bool { return !al.Fixed })
+	return approved || r.hasAllocation(id)
+}
+
+func (r Rules) hasAllocation(id string) bool {
+	return r.Allocations != nil && slices.ContainsFunc(r.Allocations.byFinding[id], func(al Allocation) bool { return !al.Fixed })
 }

@@ -30,7 +30,7 @@ func TestEqualAmountsGetEqualTreatment(t *testing.T) {
 	for quote, allowance := range map[int64]int64{12_00: 5_00, 100_00: 25_00, 400_00: 50_00} {
 		for excess, held := range map[int64]int64{allowance: 0, allowance + 1: allowance + 1} {
 			price, extra := "freight "+usd(quote).Decimal(), usd(excess).Decimal()
-			texts := []string{"freight " + usd(quote+excess).Decimal(), price + " | freight " + extra}
+			texts := []string{"freight " + usd(quote+excess).Decimal()}
 			for _, kind := range strings.Fields("fuel residential area return accessorial adjustment address_correction weight unknown") {
 				texts = append(texts, price+", "+kind+" "+extra, price+" | "+kind+" "+extra)
 			}
@@ -145,7 +145,7 @@ func TestChargesBeforeTheFirstDay(t *testing.T) {
 	r.Since = day("2026-03-08")
 	for text, want := range map[string]string{
 		"freight 40 | weight 9 | adjustment -3": "46.00 0.00",
-		"freight 40 | freight 40":               "40.00 40.00; billed_no_label I2 40.00",
+		"freight 40 | freight 40":               "40.00 40.00; possible_duplicate_line I2 40.00",
 		"invoice_level 400 | invoice_level 400": "400.00 400.00; invoice_level_charge I2 400.00",
 	} {
 		v := r.Judge(reconcile.Group{Charges: statement(t, text)})

@@ -65,7 +65,7 @@ func (a *audit) exceedsFeeLimit(c *Charge) bool {
 		return a.parcelFees[parcelKey{c.invoiceKey(), c.number()}] > MaxParcelFee
 	}
 	limit := a.Limits.FeeLimit()
-	return c.Amount.Cents > limit || c.Invoice != nil && c.Invoice.Fees > limit
+	return c.Amount.Cents > limit || c.Invoice != nil && c.Invoice.Fees-a.repeatedOnAccount[accountSum{c.invoiceKey(), classFee}] > limit
 }
 
 // postFee posts a fee, a rounding line or a transfer. l is nil unless the line names a label.
@@ -83,8 +83,10 @@ func (a *audit) postFee(l *Label, c *Charge) {
 		a.post(l, lines, bucket, f)
 	case amount < 0:
 		a.credit(l, lines, bucket, f)
-	case a.exceedsFeeLimit(c) && (c.InvoiceDate >= a.Since || a.decided(f.ID)):
+	case a.exceedsFeeLimit(c) && (!a.precedesSince(c.InvoiceDate) || a.decided(f.ID)), len(a.repeated) > 0 && a.decided(f.ID):
 		a.question(l, lines, bucket, aboutLine(InvoiceLevelCharge, Warning, AboveLimit, *c).nothingExpected())
+	case l == nil && c.number() != "" && amount > MaxParcelFee && len(a.misses[c].labels) == 0 && !a.shippedBeforeSince(c):
+		a.question(nil, lines, bucket, aboutUnmatched(lines, a.misses[c].why))
 	default:
 		a.post(l, lines, bucket, f)
 	}

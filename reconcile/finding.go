@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"waybill/carrier"
+	"waybill/reconcile/internal/breakdown"
 	"waybill/reconcile/invoice"
 )
 
@@ -183,6 +184,8 @@ type Finding struct {
 	Parcels int64
 	// GroupKey is the [Group.TrackingNo] of the group that produced the finding, or is empty.
 	GroupKey string
+	// Parts divides the amount in question, for Waybill's own reports. It is nil if Cause and Text describe all of it.
+	Parts *breakdown.Parts
 }
 
 // Order returns the order id as text, or "" if the finding has none.

@@ -62,7 +62,7 @@ type Verdict struct {
 	Settled []Finding
 	// Applications lists the credits that reduced questioned charges.
 	Applications []Application
-	// Credits lists the credits that belong to no label.
+	// Credits lists the credits that a person can allocate.
 	Credits []Credit
 	// Differences explain what is billed beyond the quotes.
 	Differences []Difference
@@ -84,56 +84,74 @@ type Application struct {
 
 // Judge computes the balances of one group, and the findings that explain them.
 //
-// It assigns each line to a label, posts it as approved, questioned or a credit, and then applies
-// the credits to the questioned amounts. Findings take their amounts from what remains. Small differences are approved
+// It assigns each line to a label, finds the repeats, posts the other lines as approved, questioned or a credit, and then
+// applies the credits to the questioned amounts. Findings take their amounts from what remains. Small differences are approved
 // here, and [Rules.JudgeTogether] then judges their sums for each invoice.
 func (r Rules) Judge(g Group) Verdict {
-	a := &audit{Rules: r, group: g, labelOf: make(map[*Charge]*Label)}
-	lines := make([]*Charge, len(g.Charges))
-	for i := range g.Charges {
-		lines[i] = &g.Charges[i]
+	m := r.matchGroup(g)
+	repeats := r.findRepeats(m)
+	a := r.postAll(m, repeats)
+	if undecided := filter(repeats, func(found *repeat) bool { return !a.decidedOtherwise(found, repeats) }); len(undecided) < len(repeats) {
+		a = r.postAll(m, undecided)
 	}
-	a.allocateTax(lines)
-	a.sumParcelFees(lines)
-	owned, contested := make([][]*Charge, len(g.Labels)), make([]bool, len(g.Labels))
-	var unmatched []unmatchedLine
-	for _, c := range lines {
-		var l *Label
-		m := r.match(c, g.Labels)
-		if len(m.labels) == 1 {
-			l = &g.Labels[m.labels[0]]
-			a.labelOf[c] = l
-		}
-		switch {
-		case a.levied[c]:
-			a.Placements = append(a.Placements, Placement{Charge: c, Bucket: Taxes, Label: l})
-		case c.Kind == invoice.Unknown && r.decided(aboutUnknown(c).ID):
-			a.postUnknown(l, c)
-		case classOf(c.Line) == classFee && !g.isOnlyEvidence(c):
-			a.postFee(l, c)
-		case c.isResellerFee(l):
-			a.post(l, []*Charge{c}, InvoiceLevel, aboutLine(InvoiceLevelCharge, Info, OfTheInvoice, *c).nothingExpected())
-		case l != nil:
-			owned[m.labels[0]] = append(owned[m.labels[0]], c)
-		default:
-			unmatched = append(unmatched, unmatchedLine{c, m})
-			for _, i := range m.labels {
-				contested[i] = true
-			}
-		}
-	}
-	a.postUnmatched(unmatched)
-	if slices.Contains(contested, true) || !a.postShipment(g.Labels, owned) {
-		for i := range g.Labels {
-			a.postLabel(&g.Labels[i], owned[i], contested[i])
-		}
-	}
-	a.judgeParcels()
-	a.postDisputes()
 	a.applyAllocations()
 	a.releaseCredited()
 	a.listDifferences()
 	return a.close()
+}
+
+// postAll posts every line of a group, and applies no credit yet.
+func (r Rules) postAll(m matching, repeats []*repeat) *audit {
+	a := &audit{Rules: r, matching: m}
+	a.markRepeats(repeats)
+	a.allocateTax(m.lines)
+	a.sumParcelFees(filter(m.lines, a.counts))
+	for _, found := range repeats {
+		a.postRepeat(found)
+	}
+	ofLabel := make(map[*Label][]*Charge)
+	var unmatched []unmatchedLine
+	for _, c := range m.lines {
+		switch l := m.labelOf[c]; {
+		case a.repeated[c]:
+			ofLabel[l] = append(ofLabel[l], c) // A reversal may mirror it.
+		case a.postByItself(l, c):
+		case l != nil:
+			ofLabel[l] = append(ofLabel[l], c)
+		default:
+			unmatched = append(unmatched, unmatchedLine{c, m.misses[c]})
+		}
+	}
+	a.postUnmatched(unmatched)
+	owned := make([][]*Charge, len(m.group.Labels))
+	for i := range owned {
+		if owned[i] = ofLabel[&m.group.Labels[i]]; m.whole == nil {
+			a.postLabel(&m.group.Labels[i], owned[i], m.contested[i])
+		}
+	}
+	if m.whole != nil {
+		a.postShipment(m.group.Labels, owned)
+	}
+	a.judgeParcels()
+	a.postDisputes()
+	return a
+}
+
+// postByItself posts a line that is not compared with a label's price, and reports whether it is one. l may be nil.
+func (a *audit) postByItself(l *Label, c *Charge) bool {
+	switch {
+	case a.levied[c]:
+		a.Placements = append(a.Placements, Placement{Charge: c, Bucket: Taxes, Label: l})
+	case c.Kind == invoice.Unknown && a.decided(aboutUnknown(c).ID):
+		a.postUnknown(l, c)
+	case classOf(c.Line) == classFee && !a.group.isOnlyEvidence(c):
+		a.postFee(l, c)
+	case c.isResellerFee(l):
+		a.post(l, []*Charge{c}, InvoiceLevel, aboutLine(InvoiceLevelCharge, Info, OfTheInvoice, *c).nothingExpected())
+	default:
+		return false
+	}
+	return true
 }
 
 // isOnlyEvidence reports whether a fee is all that shows a purchase or a parcel
@@ -154,13 +172,18 @@ func (a *audit) postLabel(l *Label, charges []*Charge, contested bool) {
 	if l.usedAfterVoid() {
 		a.report(aboutLabel(VoidedLabelScanned, Warning, ScannedAlthoughVoid, *l))
 	}
-	a.stand(l, a.postLive(l, a.checkedEntries(l, a.matchPieces(l, charges)), contested))
+	a.stand(l, a.postLive(l, a.checkedEntries(l, a.postPieceReversals(l, charges)), contested))
 }
 
 func (a *audit) checkedEntries(l *Label, charges []*Charge) []*entry {
 	entries := entriesOf(charges)
+	a.postCancelled(l, entries)
+	for _, e := range entries {
+		for class, lines := range e.lines {
+			e.lines[class] = slices.DeleteFunc(lines, func(c *Charge) bool { return a.repeated[c] })
+		}
+	}
 	a.checkSources(l, entries)
-	a.separateReversals(l, entries)
 	for _, e := range filter(entries, func(e *entry) bool { return l.OtherPayer && !l.free() && e.billsAgain() }) {
 		e.lines[classChargeback], e.lines[classPrice] = slices.Concat(e.lines[classChargeback], e.price()), nil
 	}

@@ -48,6 +48,9 @@ type Rules struct {
 	// Decided has the ids of the findings that a person has decided. If the value is true, the finding stays whatever the allowance,
 	// the tolerances and RefundDays say.
 	Decided map[string]bool
+	// Stored has the amounts of the findings that must keep their charges, by id: those that a person has decided, and those
+	// about many parcels.
+	Stored map[string]int64
 
 	// Allocations and Disputes are what people have decided about credits and approved charges. Both are optional.
 	Allocations *Allocations
@@ -69,6 +72,50 @@ const (
 type match struct {
 	labels []int
 	why    Reason
+}
+
+// matching is a group whose lines have been assigned to its labels.
+type matching struct {
+	group Group
+	lines []*Charge
+	// labelOf has the lines that match exactly one label, and byLabel lists them in the order of the labels. misses has the others.
+	labelOf map[*Charge]*Label
+	byLabel [][]*Charge
+	misses  map[*Charge]match
+	// contested marks the labels that a charge may belong to, among others.
+	contested []bool
+	// whole and pooled are the results of [asShipment].
+	whole  *Label
+	pooled *entry
+}
+
+func (r Rules) matchGroup(g Group) matching {
+	m := matching{
+		group: g, labelOf: make(map[*Charge]*Label), misses: make(map[*Charge]match),
+		byLabel: make([][]*Charge, len(g.Labels)), contested: make([]bool, len(g.Labels)),
+	}
+	for i := range g.Charges {
+		c := &g.Charges[i]
+		m.lines = append(m.lines, c)
+		found := r.match(c, g.Labels)
+		if len(found.labels) == 1 {
+			at := found.labels[0]
+			m.labelOf[c], m.byLabel[at] = &g.Labels[at], append(m.byLabel[at], c)
+			continue
+		}
+		m.misses[c] = found
+		for _, at := range found.labels {
+			m.contested[at] = m.contested[at] || classOf(c.Line) != classFee
+		}
+	}
+	if len(g.Labels) > 1 && !slices.Contains(m.contested, true) {
+		var owned [][]*Charge
+		for _, lines := range m.byLabel {
+			owned = append(owned, filter(lines, func(c *Charge) bool { return !c.isResellerFee(m.labelOf[c]) }))
+		}
+		m.whole, m.pooled = asShipment(g.Labels, owned)
+	}
+	return m
 }
 
 // match finds the label of a charge among those that bear its tracking number. The number alone is

@@ -27,8 +27,8 @@ type FixedOffsets []FixedOffset
 // each account and currency. No invoice is then left to pay while its account has unused credit. It needs all
 // invoices of an account.
 //
-// Credit goes first to where [Payable.Fixed] keeps it. It then goes to the invoices whose charges were credited,
-// and finally to the nearest open ones.
+// Credit goes first to where [Payable.Fixed] keeps it. It then goes to the invoices whose charges it settles, to others
+// whose charges were credited, and finally to the nearest open ones.
 func SettlePayables(all []*Payable) { Offsets(all) }
 
 // Offsets is [SettlePayables], and returns what each invoice gives to each other invoice.
@@ -67,10 +67,7 @@ func (o *offsets) applyFixed(account []*Payable) {
 	}
 	for _, f := range *fixed {
 		if from, to := byID[f.From], byID[f.To]; from != nil && to != nil {
-			if i, ok := o.index[[2]*Payable{from, to}]; ok {
-				f.Cents -= o.list[i].Cents
-			}
-			o.add(from, to, min(f.Cents, to.Total-to.Paid-to.CreditApplied))
+			o.add(from, to, min(f.Cents-o.given(from, to), to.Total-to.Paid-to.CreditApplied))
 		}
 	}
 }
@@ -79,6 +76,14 @@ func (o *offsets) applyMovable(account []*Payable) {
 	apply := func(credit, p *Payable, limit int64) { o.add(credit, p, min(limit, p.ToPay())) }
 	open := filter(account, func(p *Payable) bool { return p.ToPay() > 0 })
 	credits := filter(account, func(p *Payable) bool { return p.Owed() < 0 })
+	for _, credit := range filter(credits, func(p *Payable) bool { return p.Refunds != nil }) {
+		for _, p := range open {
+			id := p.ID()
+			if i := slices.IndexFunc(*credit.Refunds, func(r FixedOffset) bool { return r.To == id }); i >= 0 {
+				apply(credit, p, (*credit.Refunds)[i].Cents-o.given(credit, p))
+			}
+		}
+	}
 	for _, credit := range credits {
 		for _, p := range filter(open, func(p *Payable) bool { return p.Credited > 0 && p.Date <= credit.Date }) {
 			apply(credit, p, p.Credited-p.CreditApplied)
@@ -89,6 +94,13 @@ func (o *offsets) applyMovable(account []*Payable) {
 			apply(credit, p, p.ToPay())
 		}
 	}
+}
+
+func (o *offsets) given(from, to *Payable) int64 {
+	if i, ok := o.index[[2]*Payable{from, to}]; ok {
+		return o.list[i].Cents
+	}
+	return 0
 }
 
 // add moves up to limit of a negative balance to another invoice.

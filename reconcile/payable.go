@@ -113,6 +113,10 @@ type Payable struct {
 	Recorded int64
 	// Fixed has the offsets that payments and closes rely on, or is nil. All invoices of an account share it.
 	Fixed *FixedOffsets
+	// Refunds has what its credits settle of other invoices' charges, or is nil.
+	Refunds *FixedOffsets
+	// AboveQuotes is the sum of its routine differences that are approved without review, before tax and credits.
+	AboveQuotes int64
 }
 
 // Approved returns the part of the total that is not held.

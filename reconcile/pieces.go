@@ -35,52 +35,24 @@ func (l *Label) awaitsPieces(priced []*entry) bool {
 	return len(groupBy(filter(priceOf(priced), isFreight), l.pieceOf)) < len(l.numbers())
 }
 
-// matchPieces allows each piece of a label one charge. It posts further charges for a piece as duplicates,
-// and returns the other lines. Those are compared with the label's cost, because pieces have no price of their own.
-func (a *audit) matchPieces(l *Label, charges []*Charge) []*Charge {
+// postPieceReversals posts the reversals of each piece of a label, and returns the other lines that count. Those are compared
+// with the label's cost, because pieces have no price of their own.
+func (a *audit) postPieceReversals(l *Label, charges []*Charge) []*Charge {
 	if l.Pieces == "" {
 		return charges
 	}
 	posted := len(a.postings)
-	var firsts []*entry
 	for _, lines := range groupBy(charges, l.pieceOf) {
 		entries := entriesOf(lines)
-		a.separateReversals(l, entries)
-		first := primaryEntry(entries, l.Cost)
+		a.postCancelled(l, entries)
 		for _, e := range entries {
-			if e != first && e.billsAgain() && a.repeatsPrice(e, first) {
-				a.postBilledTwice(l, e.price(), first)
-			}
 			a.postReversals(l, e)
 		}
-		if first != nil {
-			firsts = append(firsts, first)
-		}
 	}
-	a.postRepeatedPieces(l, firsts)
 	for _, p := range a.postings[posted:] {
 		charges = without(charges, p.lines...)
 	}
-	return charges
-}
-
-// postRepeatedPieces posts the freight that one invoice prints twice for a piece. firsts has each billed piece's entry.
-func (a *audit) postRepeatedPieces(l *Label, firsts []*entry) {
-	price := priceOf(firsts)
-	if len(firsts) == len(l.numbers()) && sum(price) == l.Cost {
-		return // Equal lines are parts of the price if the whole shipment adds up.
-	}
-	for _, e := range firsts {
-		// Some carriers print the number of the first piece, or none, on the line of every piece.
-		if len(firsts) == 1 && l.pieceOf(e.price()[0]) == bare(l.TrackingNo) {
-			continue
-		}
-		for _, repeat := range repeatedLines(filter(e.price(), func(c *Charge) bool { return c.TrackingNo != "" })) {
-			if slices.ContainsFunc(repeat, isFreight) && sum(repeat).Cents > 0 {
-				a.postBilledTwice(l, repeat, e)
-			}
-		}
-	}
+	return filter(charges, a.counts)
 }
 
 // shareCost divides a label's cost among the entries that bill its price, which are in order of date. Each

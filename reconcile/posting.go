@@ -11,9 +11,11 @@ import (
 type audit struct {
 	Rules
 	Verdict
-	group Group
+	matching
 
-	labelOf map[*Charge]*Label
+	// repeated marks the lines of repeats. repeatedOnAccount is what they add to [InvoiceSums].
+	repeated          map[*Charge]bool
+	repeatedOnAccount map[accountSum]int64
 	// tax is the tax that was levied on each line. levied marks the tax lines that it came from.
 	tax    map[*Charge]levy
 	levied map[*Charge]bool
@@ -51,6 +53,8 @@ type posting struct {
 	excess int64
 	cause  Cause
 	shares []causeShare
+	// merged divides the excess of several postings that are withheld as one.
+	merged []causeShare
 	// judged is true if the excess counts towards the total of a parcel with this quote. late is true if another
 	// invoice has that parcel's freight.
 	judged, late bool
@@ -60,7 +64,7 @@ type posting struct {
 	// strict is true if a tolerance or a decision withholds the excess, whatever the allowance.
 	strict bool
 
-	isCredit bool
+	isRepeat, isCredit bool
 	// returnsRoutine is the part of a credit's open amount that gives back routine differences.
 	returnsRoutine int64
 	// spareTax is the part of a credit's tax that has settled nothing yet.
@@ -71,6 +75,8 @@ type posting struct {
 	applications []*posting
 	// refundsApproved is true for a credit that returns an approved charge, and so settles no questioned one.
 	refundsApproved bool
+	// exceedsCharges is true for a credit that gives back more than its label was charged.
+	exceedsCharges bool
 	// allocated and allocatedTax are what people's allocations settle of a charge.
 	allocated, allocatedTax int64
 	// disputes is the posting that has the line, if this one only carries a person's dispute of it.

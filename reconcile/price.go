@@ -34,8 +34,7 @@ func (a *audit) postLive(l *Label, entries []*entry, contested bool) func() Labe
 	return always(a.reportUnbilled(&rest))
 }
 
-// pricedEntries returns the entries that bill a label's price. Only pieces can be on several, and their
-// duplicates have been removed by [audit.matchPieces].
+// pricedEntries returns the entries that bill a label's price. Only pieces can be on several.
 func pricedEntries(l *Label, entries []*entry) []*entry {
 	if billed := filter(entries, (*entry).billsFreight); l.Pieces != "" && len(billed) > 0 {
 		return billed
@@ -52,11 +51,6 @@ func (a *audit) postPriced(l *Label, priced, entries []*entry) (prices []*postin
 	a.postReturns(l, priced, l.Cost.Cents)
 	if l.Discarded {
 		a.report(aboutLines(BilledDiscarded, Warning, NotVoided, priced[0].price()).naming(*l))
-	}
-	if len(priced) > 1 && sum(priceOf(priced)).Cents > l.Cost.Cents {
-		for _, e := range priced {
-			e.lines[classPrice] = a.withoutRepeats(l, e.price())
-		}
 	}
 	shares, unbilled := a.shareCost(l, priced, entries)
 	for _, e := range priced {
@@ -115,25 +109,10 @@ func completePrice(priced, entries []*entry, cost carrier.Money) {
 	}
 }
 
-// withoutRepeats questions the repeated lines of a price, and returns the others.
-func (a *audit) withoutRepeats(l *Label, price []*Charge) []*Charge {
-	for _, repeat := range filter(repeatedLines(price), func(lines []*Charge) bool { return sum(lines).Cents > 0 }) {
-		f := aboutLines(PossibleDuplicateLine, Error, TwiceOnOneInvoice, repeat).nothingExpected()
-		f.OtherInvoiceNo = repeat[0].InvoiceNo
-		a.question(l, repeat, Duplicate, f)
-		price = without(price, repeat...)
-	}
-	return price
-}
-
 // postPrice compares the lines of a price with a cost.
 func (a *audit) postPrice(l *Label, price []*Charge, cost carrier.Money) *posting {
 	if total := sum(price); total.Currency == cost.Currency && total.Cents < cost.Cents && sharesSurcharge(price) {
 		cost = total
-	}
-	// Two equal surcharges can be real, so they are questioned only if the sum is wrong.
-	if sum(price) != cost {
-		price = a.withoutRepeats(l, price)
 	}
 	above := AboveCost
 	if cost.Cents < l.Cost.Cents { // The cost is one invoice's share of a label with several pieces.

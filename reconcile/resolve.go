@@ -229,7 +229,13 @@ func (r Resolver) choose(versions []*Version, out *Resolution) {
 			continue
 		}
 		chosen.Contested = true
-		out.add(InvoiceChanged, Error, OtherContent, v).Expected = carrier.Money{Cents: chosen.Lines.Cents, Currency: v.Currency}
+		f := out.add(InvoiceChanged, Error, OtherContent, v)
+		f.Expected = carrier.Money{Cents: chosen.Lines.Cents, Currency: v.Currency}
+		if max(v.Date-chosen.Date, chosen.Date-v.Date) > suspiciousDays {
+			f.Advice = "The invoice of " + chosen.Date.String() + " has the same number, and still counts. If this file is a different invoice, " +
+				"do not accept it as a version. Withdraw the file, change the number in it to " + v.InvoiceNo + "-" + v.Date.String()[:4] +
+				" with a text editor, and import it again."
+		}
 	}
 	out.Findings = append(out.Findings, footingFindings(chosen.Invoice)...)
 	out.Versions = append(out.Versions, chosen)

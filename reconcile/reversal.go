@@ -9,8 +9,9 @@ import (
 
 // separateReversals finds negative freight lines that mirror a charge, and takes them out of their
 // entry's price together with the surcharges that they reverse. Otherwise an invoice that reverses
-// 9.00 and bills 8.40 would look like a price of -0.60.
-func (a *audit) separateReversals(l *Label, entries []*entry) {
+// 9.00 and bills 8.40 would look like a price of -0.60. It returns the charges that their own invoice cancels, each
+// with its reversal.
+func separateReversals(entries []*entry) (cancelled [][]*Charge) {
 	type line struct {
 		*Charge
 		entry *entry
@@ -29,8 +30,18 @@ func (a *audit) separateReversals(l *Label, entries []*entry) {
 	for _, n := range negatives {
 		for _, target := range nearestFirst(entries, n.entry.date, func(e *entry) invoice.Date { return e.date }) {
 			if mirror(n.Charge, target, paired) != nil {
-				a.reverse(l, n.Charge, n.entry, target, entries, paired)
+				cancelled = append(cancelled, reverse(n.Charge, n.entry, target, entries, paired))
 			}
+		}
+	}
+	return filter(cancelled, func(lines []*Charge) bool { return lines != nil })
+}
+
+// postCancelled separates the reversals of entries, and approves the charges that their own invoice cancels.
+func (a *audit) postCancelled(l *Label, entries []*entry) {
+	for _, lines := range separateReversals(entries) {
+		if lines = filter(lines, a.counts); len(lines) > 0 {
+			a.approve(l, lines, Cancelled)
 		}
 	}
 }
@@ -47,7 +58,7 @@ func mirror(c *Charge, in *entry, paired map[*Charge]bool) *Charge {
 }
 
 // reverse pairs a negative freight line of e, and e's other lines, with their mirrors in target.
-func (a *audit) reverse(l *Label, freight *Charge, e, target *entry, all []*entry, paired map[*Charge]bool) {
+func reverse(freight *Charge, e, target *entry, all []*entry, paired map[*Charge]bool) (cancelled []*Charge) {
 	var reversal, reversed []*Charge
 	for _, c := range slices.Concat([]*Charge{freight}, e.price()) {
 		// A positive line reverses a discount, unless it is the new freight.
@@ -60,11 +71,11 @@ func (a *audit) reverse(l *Label, freight *Charge, e, target *entry, all []*entr
 	if target == e && slices.ContainsFunc(all, func(o *entry) bool { return slices.ContainsFunc(without(o.price(), reversed...), isFreight) }) {
 		// The invoice withdraws an extra charge of its own, which was therefore never asked for.
 		e.lines[classPrice] = without(e.price(), reversed...)
-		a.approve(l, slices.Concat(reversed, reversal), Cancelled)
-		return
+		return slices.Concat(reversed, reversal)
 	}
 	e.reversals = append(e.reversals, reversal)
 	target.reversed += sum(reversed).Cents
+	return nil
 }
 
 // nearestFirst orders charges by how likely a credit of a day refers to them: earlier days, latest

@@ -7,55 +7,58 @@ import (
 	"waybill/carrier"
 )
 
-// postShipment posts parcels that the carrier prices together: an invoice may print the whole price at
-// the first parcel, or split it in any way. It returns false, and posts nothing, if each parcel has its own price.
-func (a *audit) postShipment(labels []Label, owned [][]*Charge) bool {
+// asShipment returns one label for parcels that the carrier prices together, or nil if each has its own price. An invoice may
+// print the whole price at the first parcel, or split it in any way. only is the entry that has all the freight, if there is one.
+func asShipment(labels []Label, owned [][]*Charge) (whole *Label, only *entry) {
 	if !canShipTogether(labels) {
-		return false
+		return nil, nil
 	}
 	cost := carrier.Money{Currency: labels[0].Cost.Currency}
 	for _, l := range labels {
 		cost.Cents += l.Cost.Cents
 	}
-	entries := entriesOf(slices.Concat(owned...))
-	freight := filter(entries, (*entry).hasFreight)
+	freight := filter(entriesOf(slices.Concat(owned...)), (*entry).hasFreight)
 	pooled := filter(freight, func(e *entry) bool {
 		return namesShipment(e.price()) && e.key.Currency == cost.Currency && !eachAtCost(labels, byParcel(owned, e.price()))
 	})
-	var state func() LabelState
 	switch {
 	case len(freight) == 1 && len(pooled) == 1 && oneShipment(pooled[0].price()):
-		price := pooled[0].price()
-		if sum(price) != cost && pricedByParcel(labels, byParcel(owned, price)) {
-			return false
+		if price := pooled[0].price(); sum(price) != cost && pricedByParcel(labels, byParcel(owned, price)) {
+			return nil, nil
 		}
-		first := slices.IndexFunc(byParcel(owned, price), func(lines []*Charge) bool { return len(lines) > 0 })
-		a.postReturns(&labels[first], pooled, cost.Cents)
-		a.postPrice(&labels[first], slices.Concat(byParcel(owned, pooled[0].price())...), cost)
-		for i := range labels {
-			a.postAfterPrice(&labels[i], entriesOf(without(owned[i], price...)), pooled)
-		}
-		state = always(Billed)
+		whole, only = new(labels[0]), pooled[0]
 	case slices.ContainsFunc(pooled, func(e *entry) bool { return sum(e.price()) == cost }):
-		// Other invoices bill the shipment again, or reverse it. It is then treated as one label.
-		whole := labels[slices.IndexFunc(owned, func(lines []*Charge) bool { return len(lines) > 0 })]
-		whole.Cost = cost
-		a.separateReversals(&whole, entries)
-		state = a.postLive(&whole, entries, false)
+		// Other invoices bill the shipment again, or reverse it.
+		whole = new(labels[slices.IndexFunc(owned, func(lines []*Charge) bool { return len(lines) > 0 })])
 	case len(pooled) > 0 && addUpAcrossInvoices(labels, owned, cost):
-		whole := labels[0]
-		whole.Cost = cost
+		whole = new(labels[0])
 		for _, l := range labels[1:] {
 			whole.Pieces += " " + l.TrackingNo
 		}
-		state = a.postLive(&whole, a.checkedEntries(&whole, a.matchPieces(&whole, slices.Concat(owned...))), false)
 	default:
-		return false
+		return nil, nil
+	}
+	whole.Cost = cost
+	return whole, only
+}
+
+// postShipment posts the parcels of [asShipment].
+func (a *audit) postShipment(labels []Label, owned [][]*Charge) {
+	state := always(Billed)
+	if a.pooled == nil {
+		state = a.postLive(a.whole, a.checkedEntries(a.whole, a.postPieceReversals(a.whole, slices.Concat(owned...))), false)
+	} else {
+		price := filter(slices.Concat(byParcel(owned, a.pooled.price())...), a.counts)
+		first, pooled := a.labelOf[price[0]], entriesOf(price)
+		a.postReturns(first, pooled, a.whole.Cost.Cents)
+		a.postPrice(first, pooled[0].price(), a.whole.Cost)
+		for i := range labels {
+			a.postAfterPrice(&labels[i], entriesOf(filter(without(owned[i], price...), a.counts)), pooled)
+		}
 	}
 	for i := range labels {
 		a.stand(&labels[i], state)
 	}
-	return true
 }
 
 // addUpAcrossInvoices reports whether the first charges of all parcels make up the cost of their shipment,

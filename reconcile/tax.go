@@ -47,13 +47,12 @@ func (a *audit) allocateTax(lines []*Charge) {
 	a.tax, a.levied = make(map[*Charge]levy), make(map[*Charge]bool)
 	untaxed := UntaxedKinds()
 	for _, lines := range groupBy(lines, (*Charge).invoiceKey) {
-		taxes := filter(lines, func(c *Charge) bool { return c.Kind == invoice.Tax })
+		taxes := filter(lines, func(c *Charge) bool { return c.Kind == invoice.Tax && !a.repeated[c] })
 		base := filter(lines, func(c *Charge) bool { return !slices.Contains(untaxed, c.Kind) })
 		if lines[0].number() == "" || len(taxes) == 0 {
-			a.allocateInvoiceTax(lines[0].Invoice, taxes, base)
+			a.allocateInvoiceTax(lines[0], taxes, base)
 			continue
 		}
-		taxes = withoutRepeatedTax(taxes, base)
 		tax, net := sum(taxes).Cents, sum(base).Cents
 		if !isLevied(tax, net) || len(base) == 0 {
 			continue
@@ -66,12 +65,12 @@ func (a *audit) allocateTax(lines []*Charge) {
 	}
 }
 
-func (a *audit) allocateInvoiceTax(sums *InvoiceSums, taxes, base []*Charge) {
-	switch {
-	case sums == nil:
+func (a *audit) allocateInvoiceTax(first *Charge, taxes, base []*Charge) {
+	sums := first.Invoice
+	if sums == nil {
 		a.levy(taxes, nil, 0, 0, true)
-	case isLevied(sums.Tax, sums.TaxBase):
-		a.levy(taxes, base, sums.Tax, sums.TaxBase, sums.Tax != 0)
+	} else if tax := sums.Tax - a.repeatedOnAccount[accountSum{first.invoiceKey(), classCustoms}]; isLevied(tax, sums.TaxBase) {
+		a.levy(taxes, base, tax, sums.TaxBase, tax != 0)
 	}
 }
 
@@ -88,16 +87,16 @@ func (a *audit) levy(taxes, base []*Charge, tax, net int64, estimated bool) {
 	}
 }
 
-// withoutRepeatedTax drops equal tax lines beyond the number of similar charges that could cause them.
-func withoutRepeatedTax(taxes, base []*Charge) []*Charge {
-	// At a rate of 4% or more, charges with equal tax differ by no more than this.
-	const similar = 25
-	causes := 1
-	for _, c := range base {
-		causes = max(causes, count(base, func(o *Charge) bool { return magnitude(o.Amount.Cents-c.Amount.Cents) <= similar }))
-	}
-	repeats := repeatedLines(taxes)
-	return without(taxes, slices.Concat(repeats[min(causes-1, len(repeats)):]...)...)
+func (e *entry) taxable() []*Charge {
+	return filter(e.all(), func(c *Charge) bool { return !slices.Contains(UntaxedKinds(), c.Kind) })
+}
+
+// leviesTax reports whether an entry's tax is on the carrier's charges, and not on the goods.
+func (e *entry) leviesTax() bool {
+	charged := sum(filter(e.taxable(), func(c *Charge) bool { return c.Amount.Cents > 0 })).Cents
+	return slices.ContainsFunc(e.lines[classCustoms], func(c *Charge) bool {
+		return c.Kind == invoice.Tax && c.Amount.Cents > 0 && isLevied(c.Amount.Cents, charged)
+	})
 }
 
 // prorate returns amount * part / whole, rounded half away from zero, or 0 if whole is 0.

@@ -2,9 +2,11 @@ package reconcile
 
 import (
 	"cmp"
+	"math"
 	"slices"
 
 	"waybill/carrier"
+	"waybill/reconcile/internal/breakdown"
 	"waybill/reconcile/invoice"
 )
 
@@ -14,14 +16,16 @@ const (
 	LargeShareOfInvoice Reason = "small_differences_add_up"
 )
 
-// Routine differences are unusual above these shares of an invoice. One shipper's published counts for 187,817 UPS parcels in
-// 2014 have residential corrections on 12% of the parcels, and no other cause on more than about 3%.
+// The limits on the routine differences of one invoice: a share of its quotes, and an amount in minor units.
 const (
-	usualPercent            = 10
-	usualResidentialPercent = 25
+	maxRoutinePercent = 2
+	maxRoutineCents   = 50_000
 	// minParcels keeps chance on a small invoice from looking like a pattern.
 	minParcels = 5
 )
+
+// allCauses takes the place of the cause in the id of an invoice's finding, because a later file may add a cause.
+const allCauses Cause = "all"
 
 // RoutineTotal adds up the routine part of one invoice's differences that have one cause. See [Difference].
 type RoutineTotal struct {
@@ -30,38 +34,94 @@ type RoutineTotal struct {
 	Credited, Tax int64
 }
 
-// JudgeTogether looks for routine differences that are unusual as a group: one cause on many of an invoice's parcels, or
-// all other causes with a large share of its amount. volume has the parcels and the amount to compare them with.
+// JudgeTogether withholds an invoice's routine differences as one finding if they exceed a limit, or raise the price of most
+// parcels. volume has the parcels and the quotes to compare them with. An optional total for [CauseSeveral] has only a count:
+// the number of distinct parcels to which the limits apply.
 //
 // It returns a verdict without placements, and the id of the finding for each cause that it questions.
 func (r Rules) JudgeTogether(v *Version, volume Sum, routine []RoutineTotal) (Verdict, map[Cause]string) {
 	a, ids := &audit{Rules: r}, make(map[Cause]string)
-	rest := RoutineTotal{Cause: CauseSeveral}
-	for _, t := range slices.SortedFunc(slices.Values(routine), func(x, y RoutineTotal) int { return cmp.Compare(x.Cause, y.Cause) }) {
-		percent := int64(usualPercent)
-		if t.Cause == CauseResidential {
-			percent = usualResidentialPercent
+	parcels := int64(math.MaxInt64)
+	question := func(name Cause, why Reason, totals []RoutineTotal) {
+		id := togetherID(v.InvoiceKey, name)
+		for _, t := range totals {
+			ids[t.Cause] = id
 		}
-		if ids[t.Cause] = a.questionTogether(v, t, OnManyParcels, t.Count*100 > volume.Count*percent); ids[t.Cause] == "" {
-			rest.addAll(t.Sum)
-			rest.Credited, rest.Tax = rest.Credited+t.Credited, rest.Tax+t.Tax
+		a.questionTogether(v, id, why, totals, cmp.Or(parcels, math.MaxInt64))
+	}
+	var rest []RoutineTotal
+	for _, t := range slices.SortedFunc(slices.Values(routine), func(x, y RoutineTotal) int { return cmp.Compare(x.Cause, y.Cause) }) {
+		switch {
+		case t.Cause == CauseSeveral:
+			parcels = t.Count
+		case r.isStoredTogether(v.InvoiceKey, t.Cause):
+			question(t.Cause, OnManyParcels, []RoutineTotal{t})
+		default:
+			rest = append(rest, t)
 		}
 	}
-	restID := a.questionTogether(v, rest, LargeShareOfInvoice, rest.Cents > prorate(volume.Cents, usualPercent, 100))
-	for cause, id := range ids {
-		ids[cause] = cmp.Or(id, restID)
+	limited := filter(rest, func(t RoutineTotal) bool { return !r.hasToleranceFor(t.Cause) })
+	all, money := addRoutine(rest, parcels), addRoutine(limited, parcels)
+	switch isRounding := all.Cents <= all.Count; {
+	case r.isStoredTogether(v.InvoiceKey, CauseSeveral):
+		question(CauseSeveral, LargeShareOfInvoice, rest)
+	case all.Count >= minParcels && 2*all.Count > volume.Count && !isRounding:
+		question(allCauses, OnManyParcels, rest)
+	case money.Count >= minParcels && money.Cents > min(volume.Cents*maxRoutinePercent/100, maxRoutineCents), r.decided(togetherID(v.InvoiceKey, allCauses)):
+		if r.decided(togetherID(v.InvoiceKey, allCauses)) && r.Stored[togetherID(v.InvoiceKey, allCauses)] > money.Cents {
+			limited = rest // The decision included the causes that have a tolerance.
+		}
+		question(allCauses, LargeShareOfInvoice, limited)
 	}
 	a.applyAllocations()
 	return a.close(), ids
 }
 
-// questionTogether withholds routine differences if they are unusual or a person has decided them, and returns the id of
-// their finding. The posting has no amount of its own, because the lines are in their parcels' balances.
-func (a *audit) questionTogether(v *Version, t RoutineTotal, why Reason, unusual bool) (id string) {
-	id = findingID(SmallDifferences, v.ID(), string(t.Cause))
-	isRounding := t.Cents <= t.Count
-	if t.Cents == 0 || !a.decided(id) && (!unusual || isRounding || t.Count < minParcels) {
-		return ""
+func togetherID(k InvoiceKey, cause Cause) string {
+	return findingID(SmallDifferences, k.ID(), string(cause))
+}
+
+// isStoredTogether reports whether an invoice has a finding about one cause, as release 0.5.0 made them. Such a finding stays.
+func (r Rules) isStoredTogether(k InvoiceKey, cause Cause) bool {
+	id := togetherID(k, cause)
+	_, stored := r.Stored[id]
+	return stored || r.decided(id)
+}
+
+// hasToleranceFor reports whether the rules approve amounts of a cause by a tolerance of their own, which replaces the limits in money.
+func (r Rules) hasToleranceFor(cause Cause) bool {
+	kinds := []invoice.Kind{invoice.Kind(cause)}
+	if _, named := cause.Surcharge(); named {
+		kinds = append(kinds, invoice.Accessorial)
+	}
+	if cause == CauseCorrection {
+		kinds = append(kinds, invoice.Adjustment)
+	}
+	if cause.ReviewGroup() == HigherPrices {
+		kinds = append(kinds, Price)
+	}
+	return slices.ContainsFunc(kinds, func(k invoice.Kind) bool { return r.Tolerances[k].Over != Allowance{} })
+}
+
+// addRoutine adds up totals that concern at most so many parcels.
+func addRoutine(totals []RoutineTotal, parcels int64) RoutineTotal {
+	all := RoutineTotal{Cause: CauseSeveral}
+	for _, t := range totals {
+		all.addAll(t.Sum)
+		all.Credited, all.Tax = all.Credited+t.Credited, all.Tax+t.Tax
+	}
+	if all.Count = min(all.Count, parcels); len(totals) == 1 {
+		all.Cause = totals[0].Cause
+	}
+	return all
+}
+
+// questionTogether withholds routine differences. The posting has no amount of its own, because the lines are in their parcels'
+// balances.
+func (a *audit) questionTogether(v *Version, id string, why Reason, totals []RoutineTotal, parcels int64) {
+	t := addRoutine(totals, parcels)
+	if t.Cents == 0 {
+		return
 	}
 	c := &Charge{Line: invoice.Line{
 		Source: v.source, Carrier: v.Carrier, Account: v.Account, InvoiceNo: v.InvoiceNo, InvoiceDate: v.Date,
@@ -75,10 +135,15 @@ func (a *audit) questionTogether(v *Version, t RoutineTotal, why Reason, unusual
 	}
 	f := aboutLine(SmallDifferences, Warning, why, *c).nothingExpected()
 	f.ID, f.Cause, f.Parcels = id, t.Cause, t.Count
+	if len(totals) > 1 {
+		f.Parts = new(breakdown.Parts)
+		for _, part := range totals {
+			*f.Parts = append(*f.Parts, breakdown.Part{Cause: string(part.Cause), Cents: part.Cents - part.Credited})
+		}
+	}
 	open := t.Cents - t.Credited
 	a.postings = append(a.postings, &posting{
 		lines: []*Charge{c}, finding: f, disputes: new(posting),
 		questioned: t.Cents, questionedTax: prorate(t.Tax, t.Cents, open), open: open, openTax: t.Tax,
 	})
-	return id
 }

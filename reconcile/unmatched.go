@@ -1,6 +1,10 @@
 package reconcile
 
-import "slices"
+import (
+	"slices"
+
+	"waybill/reconcile/invoice"
+)
 
 // unmatchedLine is a line that matches no label, or several.
 type unmatchedLine struct {
@@ -40,9 +44,12 @@ func (a *audit) postUnmatched(lines []unmatchedLine) {
 		if len(group[0].match.labels) > 0 {
 			bucket, f = Ambiguous, aboutLines(AmbiguousMatch, Error, group[0].match.why, charges)
 		}
-		if bucket == NoLabel && f.IntentID == "" && a.shippedBeforeSince(charges[0]) && !a.decided(f.ID) {
+		if bucket == NoLabel && f.IntentID == "" && count(charges, a.shippedBeforeSince) == len(charges) && !a.decided(f.ID) {
 			a.postBeforeSince(charges, f)
 			continue
+		}
+		if c := charges[0]; f.Why == NoSuchTracking && c.Date() < a.Since && !a.shippedBeforeSince(c) {
+			f.Advice = "The charge is dated " + c.Date().String() + ", which is too long ago to approve it without a label. Check the dates in the file."
 		}
 		if !slices.ContainsFunc(charges, func(c *Charge) bool { return c.Amount.Cents != 0 || classOf(c.Line) == classCustoms }) {
 			a.post(nil, charges, bucket, f) // A free label is still one that Waybill does not know.
@@ -53,12 +60,21 @@ func (a *audit) postUnmatched(lines []unmatchedLine) {
 }
 
 // shippedBeforeSince reports whether a line belongs to a parcel from before [Rules.Since]. A correction or a credit may have
-// only its own date, so the parcel's other lines count too.
+// only its own date, so the parcel's other lines count too. A line whose number has a label is misdated instead.
 func (a *audit) shippedBeforeSince(c *Charge) bool {
+	if why := a.misses[c].why; why != NoSuchTracking && why != NoTracking {
+		return false
+	}
+	isEarly := func(o Charge) bool { return a.precedesSince(o.Date()) && int(c.InvoiceDate-o.Date()) <= a.LateBy() }
 	isFollowUp := c.number() != "" && classOf(c.Line) != classPrice
-	return c.Date() < a.Since || isFollowUp && slices.ContainsFunc(a.group.Charges, func(o Charge) bool {
-		return o.Date() < a.Since && int(c.Date()-o.Date()) <= a.LateBy()
-	})
+	return isEarly(*c) || isFollowUp && slices.ContainsFunc(a.group.Charges, isEarly)
+}
+
+// maxHistoryDays bounds the history before [Rules.Since]. An older date probably has its day and year swapped.
+const maxHistoryDays = 5 * 365
+
+func (r Rules) precedesSince(day invoice.Date) bool {
+	return day < r.Since && r.Since-day <= maxHistoryDays
 }
 
 // postBeforeSince approves the lines of a parcel from before [Rules.Since].

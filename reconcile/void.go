@@ -10,7 +10,7 @@ import (
 // postVoid posts the entries of a void label. Nothing is expected, so every credit counts against
 // every charge, whatever their order.
 func (a *audit) postVoid(l *Label, entries []*entry) func() LabelState {
-	var charges []*posting
+	charges := filter(a.postings, func(p *posting) bool { return p.isRepeat && p.label == l })
 	for _, e := range entries {
 		for _, lines := range append([][]*Charge{
 			slices.Concat(e.price(), e.lines[classCorrection], e.lines[classChargeback]), e.lines[classCustoms],
@@ -37,12 +37,7 @@ func (a *audit) postVoid(l *Label, entries []*entry) func() LabelState {
 // for the grace period, in which its credit should arrive.
 func (a *audit) aboutVoidCharge(l *Label, lines []*Charge) Finding {
 	voided := invoice.DateOf(l.VoidedAt, a.Zone)
-	lastBefore := voided - 1
-	if lines[0].prepaid() {
-		// Postage is debited at purchase. The feed's day may be ahead of ours.
-		lastBefore = max(voided, invoice.DateOf(l.BoughtAt, a.Zone)+1)
-	}
-	if lines[0].InvoiceDate > lastBefore {
+	if a.followsVoid(l, lines[0]) {
 		return aboutLines(BilledVoided, Error, InvoicedAfterVoid, lines).nothingExpected()
 	}
 	f := aboutLines(VoidCreditMissing, Warning, InvoicedBeforeVoid, lines).nothingExpected()
@@ -54,6 +49,16 @@ func (a *audit) aboutVoidCharge(l *Label, lines []*Charge) Finding {
 		f.Severity = Info
 	}
 	return f
+}
+
+// followsVoid reports whether the carrier made a charge after its label's void.
+func (r Rules) followsVoid(l *Label, c *Charge) bool {
+	voided := invoice.DateOf(l.VoidedAt, r.Zone)
+	if c.prepaid() {
+		// Postage is debited at purchase. The feed's day may be ahead of ours.
+		return c.InvoiceDate > max(voided, invoice.DateOf(l.BoughtAt, r.Zone)+1)
+	}
+	return c.InvoiceDate >= voided
 }
 
 func (c *Charge) prepaid() bool { return c.Origin != "" || c.Invoice != nil && c.Invoice.Prepaid }

@@ -3,8 +3,10 @@ package catalog
 import (
 	"cmp"
 	"maps"
+	"strings"
 
 	"waybill/carrier"
+	"waybill/carrier/internal/geo"
 	"waybill/internal/contract/carrierkind"
 )
 
@@ -31,6 +33,9 @@ func (e entry) withDefaults(f file) entry {
 	e.Name, e.BaseURL, e.Account = cmp.Or(e.Name, e.Kind), cmp.Or(e.BaseURL, kind.URL), cmp.Or(e.Account, kind.Account.Default)
 	e.Currency = cmp.Or(e.Currency, defaultCurrency(f.DefaultShipFrom))
 	e.Defaults.TimeZone = cmp.Or(e.Defaults.TimeZone, f.TimeZone)
+	if from := f.DefaultShipFrom; from != nil && e.SpendLimitDay == "local" && e.Defaults.TimeZone == "" {
+		e.senderZone = geo.TimeZone(carrier.Address{Country: strings.ToUpper(cmp.Or(from.Country, "US")), State: strings.ToUpper(from.State)})
+	}
 	for _, option := range kind.Options {
 		if option.Default != "" && e.Options[option.Name] == nil {
 			options := map[string]any{} // An alias may share the entry's map with other entries.

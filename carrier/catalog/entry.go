@@ -49,6 +49,9 @@ type entry struct {
 	SpendLimitDay        string        `yaml:"spend_limit_day"`
 	BuyWithin            time.Duration `yaml:"buy_within"`
 
+	// senderZone is the time zone of default_ship_from, if spend_limit_day needs it.
+	senderZone string
+
 	DoubtBudget int         `yaml:"doubt_budget"`
 	ShipAnyway  *ShipAnyway `yaml:"ship_anyway"`
 
@@ -173,6 +176,8 @@ func (e entry) spendTimeZone() (string, error) {
 		return "UTC", nil
 	case e.SpendLimitDay != "local":
 		return "", fmt.Errorf("spend_limit_day: %q is not utc or local", e.SpendLimitDay)
+	case e.senderZone != "":
+		return e.senderZone, nil
 	case e.Defaults.TimeZone == "":
 		return "", errors.New("spend_limit_day: local requires a time_zone: set one for this account or at the top of the file")
 	}

@@ -8,6 +8,7 @@ import (
 	"slices"
 	"time"
 
+	"waybill/internal/finance/caveat"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/store"
@@ -86,7 +87,7 @@ func (c *closing) checkCredits(ctx context.Context) (warnings []Warning, err err
 		}
 		for _, currency := range slices.Sorted(maps.Keys(count)) {
 			warnings = append(warnings, Warning{
-				Code: UnallocatedCredits,
+				Code: caveat.UnallocatedCredits,
 				Problem: fmt.Sprintf("%s has %s with %s that is not allocated. An unallocated amount settles no dispute and belongs to no shop.",
 					carrier.name, counted(count[currency], "credit", "credits"), amount(cents[currency], currency)),
 				Advice: "Allocate each credit to the findings that it refunds, or keep it as a rebate.",

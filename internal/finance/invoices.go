@@ -3,69 +3,35 @@ package finance
 import (
 	"cmp"
 	"context"
-	"fmt"
-	"slices"
 
+	"waybill/internal/finance/caveat"
 	"waybill/reconcile"
 	"waybill/reconcile/store"
 )
 
-// UnallocatedCredits is the code of the warning that a credit is waiting to be allocated.
-const UnallocatedCredits = "unallocated_credits" //nolint:gosec // G101: these are not credentials.
-
-// Caveats are the unallocated credits that may be for a charge which is still withheld, or whose credit has been
-// recorded without a line. Until such a credit is allocated, it lowers the amount to pay twice.
-type Caveats []caveat
-
-type caveat struct {
-	store.AccountCredit
-	// name is the current name of the credit's account.
-	name string
-}
-
-// For returns the caveats that affect an invoice's amount to pay.
-func (c Caveats) For(i store.Invoice) Caveats {
-	return slices.DeleteFunc(slices.Clone(c), func(credit caveat) bool { return i.Prepaid || !credit.SharesAccount(i.InvoiceKey) })
-}
-
-// Warnings returns one warning for each account and currency.
-func (c Caveats) Warnings() (warnings []Warning) {
-	var order []reconcile.InvoiceKey
-	count, cents := make(map[reconcile.InvoiceKey]int), make(map[reconcile.InvoiceKey]int64)
-	for _, credit := range c {
-		key := reconcile.InvoiceKey{Carrier: credit.name, Currency: credit.Currency}
-		if count[key]++; count[key] == 1 {
-			order = append(order, key)
-		}
-		cents[key] += credit.Unallocated()
-	}
-	for _, key := range order {
-		warnings = append(warnings, Warning{
-			Code: UnallocatedCredits,
-			Problem: fmt.Sprintf("The amount to pay may be up to %s too low, because the account %s has %s.",
-				amount(cents[key], key.Currency), key.Carrier, counted(count[key], "unallocated credit", "unallocated credits")),
-			Advice: "Allocate each credit to the findings that it refunds, or keep it as a rebate. Then check the amount again.",
-		})
-	}
-	return warnings
-}
-
 // loadCaveats takes an account's id and number. Either may be empty, to match all.
-func loadCaveats(ctx context.Context, s *store.Store, id, number string) (caveats Caveats, err error) {
-	credits, err := s.Credits(ctx, store.CreditFilter{Carrier: id, Unallocated: true})
-	if err != nil || len(credits) == 0 {
+func loadCaveats(ctx context.Context, s *store.Store, id, number string) (caveat.List, error) {
+	facts, err := s.CaveatFacts(ctx, id)
+	if err != nil || len(facts.Credits)+len(facts.Opening) == 0 {
 		return nil, err
 	}
 	invoices, err := s.AllInvoices(ctx, store.InvoiceFilter{Carrier: id, Account: number})
-	names, namesErr := s.Names(ctx)
-	for _, c := range credits {
-		if slices.ContainsFunc(invoices, func(i store.Invoice) bool {
-			return !i.Prepaid && (i.HoldCents > 0 || i.RecordedCents > 0) && i.Date <= c.Date && c.SharesAccount(i.InvoiceKey)
-		}) {
-			caveats = append(caveats, caveat{c, names.Name(c.Carrier)})
+	payables := make([]*reconcile.Payable, len(invoices))
+	for n, i := range invoices {
+		payables[n] = &reconcile.Payable{
+			InvoiceKey: i.InvoiceKey, Date: i.Date, Prepaid: i.Prepaid, Total: i.TotalCents, Held: i.HoldCents, Paid: i.PaidCents,
+			Recorded: i.RecordedCents, CreditApplied: i.CreditAppliedCents,
 		}
 	}
-	return caveats, cmp.Or(err, namesErr)
+	return facts.Find(payables), err
+}
+
+// warningsOf converts a list's warnings to the type of the checklist.
+func warningsOf(list []caveat.Warning) (warnings []Warning) {
+	for _, w := range list {
+		warnings = append(warnings, Warning(w))
+	}
+	return warnings
 }
 
 // InvoiceList is a list of invoices, newest first.
@@ -75,7 +41,15 @@ type InvoiceList struct {
 	// Totals covers all pages. Only [Books.Invoices] sets it.
 	Totals []store.InvoiceTotal
 	// Caveats covers the filter's accounts and not only the listed invoices, because a credit can hide an open invoice.
-	Caveats Caveats
+	Caveats caveat.List
+}
+
+// Warnings returns the warnings about all the filter's accounts.
+func (l InvoiceList) Warnings() []Warning { return warningsOf(l.Caveats.Warnings()) }
+
+// WarningsFor returns the warnings about one invoice.
+func (l InvoiceList) WarningsFor(i store.Invoice) []Warning {
+	return warningsOf(l.Caveats.For(i.InvoiceKey, i.Prepaid).Warnings())
 }
 
 // Invoices returns a page of the invoices that match.
@@ -95,7 +69,7 @@ func (b Books) AllInvoices(ctx context.Context, f store.InvoiceFilter) (list Inv
 }
 
 // prepareList resolves the filter's account, and returns its caveats.
-func (b Books) prepareList(ctx context.Context, f *store.InvoiceFilter) (Caveats, error) {
+func (b Books) prepareList(ctx context.Context, f *store.InvoiceFilter) (caveat.List, error) {
 	if err := b.resolve(ctx, &f.Carrier); err != nil {
 		return nil, err
 	}
@@ -116,7 +90,7 @@ func (b Books) Balance(ctx context.Context, id string) (Balance, error) {
 		return Balance{}, err
 	}
 	caveats, err := loadCaveats(ctx, store.New(b.DB), i.Carrier, "")
-	return Balance{i, caveats.For(i).Warnings()}, err
+	return Balance{i, InvoiceList{Caveats: caveats}.WarningsFor(i)}, err
 }
 
 // InvoiceDetail is an invoice with everything that explains its balance.
@@ -135,6 +109,9 @@ func (d InvoiceDetail) DifferenceCents() (cents int64) {
 	}
 	return cents
 }
+
+// AboveQuotesCents returns how much is approved above the quotes without review.
+func (d InvoiceDetail) AboveQuotesCents() int64 { return caveat.AboveQuotes(d.Content.Causes) }
 
 // QuotedCents returns the quoted prices of the invoice's labels. It is nil if no causes explain the lines that match no
 // price, as between an upgrade and the next run.

@@ -67,11 +67,7 @@ func (r Run) Reconcile(ctx context.Context, present func(*report.Report, evaluat
 	if err != nil {
 		return err
 	}
-	var caveats Caveats
-	if r.Mode != evaluate.Isolated {
-		caveats, _ = loadCaveats(ctx, session.Store, r.Request.Carrier, "") // The run has succeeded even if they cannot be read.
-	}
-	return present(out, outcome, caveats.Warnings())
+	return present(out, outcome, warningsOf(out.Payment().Warnings))
 }
 
 func (r Run) ingest(ctx context.Context, to *store.Store) (files []store.File, err error) {

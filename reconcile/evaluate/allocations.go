@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/jackc/pgx/v5"
 
@@ -64,6 +65,9 @@ func (e *evaluation) loadAllocations(ctx context.Context) error {
 		if all = append(all, al); !al.Fixed && al.CreditID != "" {
 			sources = append(sources, key)
 		}
+		if al.FindingID == "" {
+			e.useCredit(al.CreditID, al.Net+al.Tax)
+		}
 		if !al.Fixed && al.FindingID != "" && e.saves {
 			e.credits.unapplied[al.ID] = al
 		}
@@ -77,6 +81,9 @@ func (e *evaluation) loadAllocations(ctx context.Context) error {
 		return fmt.Errorf("reading allocations: %w", err)
 	}
 	return e.byHash(func(ctx context.Context) error {
+		if len(all) > 0 { // A credit stays listed once a person has allocated it.
+			e.rules.Allocations = reconcile.NewAllocations(all, nil)
+		}
 		var err error
 		if e.allocated, err = e.creditsOf(ctx, sources); len(all) > 0 {
 			e.rules.Allocations = reconcile.NewAllocations(all, e.allocated)
@@ -99,8 +106,12 @@ func (e *evaluation) creditsOf(ctx context.Context, keys []string) (map[string]r
 			return nil, err
 		}
 		group, _, _ = group.WithoutRepeats()
-		for _, c := range e.rules.Judge(group).Credits {
+		verdict := e.rulesFor(group).Judge(group)
+		for _, c := range verdict.Credits {
 			credits[c.ID] = c
+			if at := slices.IndexFunc(verdict.Placements, func(p reconcile.Placement) bool { return p.Charge == c.Line && p.Label != nil }); at >= 0 {
+				e.creditShops[c.ID] = verdict.Placements[at].Label.Shop
+			}
 		}
 	}
 	return credits, e.exec(ctx, "reading allocated credits", `CLOSE lines; CLOSE labels`)
@@ -121,6 +132,7 @@ const (
 
 func (e *evaluation) stageCredits(ctx context.Context, key string, v reconcile.Verdict) error {
 	if !e.saves {
+		e.countUnallocated(v)
 		return nil
 	}
 	rows := &e.credits

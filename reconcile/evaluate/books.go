@@ -7,6 +7,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/finance/caveat"
 	"waybill/reconcile"
 	"waybill/reconcile/internal/record"
 	"waybill/reconcile/invoice"
@@ -48,12 +49,12 @@ func (e *evaluation) addCosts(v reconcile.Verdict) {
 			continue
 		}
 		own, inGroup := costs[a.Credit]
-		if !inGroup { // A person has allocated a credit that belongs to no label.
-			own = Cost{e.billOf(a.Credit).InvoiceKey, "", a.Credit.CostKind()}
+		if !inGroup { // A person has allocated a credit from elsewhere.
+			own = Cost{e.billOf(a.Credit).InvoiceKey, e.creditShops[a.CreditID], a.Credit.CostKind()}
 		}
 		// The credit's tax follows the charge's to the shop, unless that was billed for the invoice as a whole.
 		if e.allocated[a.CreditID].Tax > 0 && taxed[Cost{settled.InvoiceKey, settled.Shop, invoice.Tax}] && a.AllocationID != 0 {
-			e.Costs[Cost{own.InvoiceKey, "", invoice.Tax}] += a.Tax
+			e.Costs[Cost{own.InvoiceKey, own.Shop, invoice.Tax}] += a.Tax
 			e.Costs[Cost{own.InvoiceKey, settled.Shop, invoice.Tax}] -= a.Tax
 		}
 		e.Costs[own] += a.Net
@@ -85,6 +86,7 @@ func (e *evaluation) addPlainCosts(ctx context.Context) error {
 // listPayables lists every invoice with its payments up to the as-of day. A payment whose invoice does
 // not count, for example after a withdrawal, is listed with a total of 0.
 func (e *evaluation) listPayables(ctx context.Context) error {
+	e.listRefunds()
 	index := make(map[reconcile.InvoiceKey]int)
 	for _, v := range e.own {
 		index[v.Canonical()] = len(e.Payables)
@@ -140,6 +142,7 @@ func (e *evaluation) payable(v *reconcile.Version) reconcile.Payable {
 	p := reconcile.Payable{
 		InvoiceKey: v.InvoiceKey, Date: v.Date, Total: v.Total(), Prepaid: e.Rules.prepaid(v),
 		Credited: e.tally.sums[resultKey{Bill: e.bills[v.InvoiceKey].id, Outcome: credited}].Cents,
+		Refunds:  e.bills[v.InvoiceKey].refunds, AboveQuotes: caveat.AboveQuotes(e.bills[v.InvoiceKey].causes),
 	}
 	if !p.Prepaid {
 		days := *cmp.Or(e.Rules.PaymentDays, new(defaultPaymentDays))

@@ -18,8 +18,30 @@ const (
 	taxPrefix      = "tax on "
 )
 
-// late is the outcome that counts the routine differences whose freight is on another invoice.
-const late = "late"
+// These outcomes count the parcels that have routine differences, and those of them whose freight is on another invoice.
+const raised, late = "raised", "late"
+
+// addDifferences counts one group's differences on the account's own invoices.
+func (e *evaluation) addDifferences(key string, differences []reconcile.Difference) {
+	type parcel struct {
+		bill   int64
+		number string
+	}
+	var counted []parcel
+	for _, d := range differences {
+		if d.Line.Carrier != e.Carrier {
+			continue
+		}
+		bill := e.billOf(d.Line).id
+		if e.tally.addDifference(key, bill, d); d.Routine == 0 || slices.Contains(counted, parcel{bill, d.Line.TrackingNo}) {
+			continue
+		}
+		counted = append(counted, parcel{bill, d.Line.TrackingNo})
+		if e.tally.addResult(key, resultKey{Bill: bill, Outcome: raised}, 0); d.Late {
+			e.tally.addResult(key, resultKey{Bill: bill, Outcome: late}, 0)
+		}
+	}
+}
 
 // addDifference counts a difference of one of the account's own invoices.
 func (t *tally) addDifference(key string, bill int64, d reconcile.Difference) {
@@ -38,9 +60,6 @@ func (t *tally) addDifference(key string, bill int64, d reconcile.Difference) {
 	}
 	if d.Tax != 0 {
 		t.addResult(key, outcome(taxPrefix), d.Tax)
-	}
-	if d.Late {
-		t.addResult(key, resultKey{Bill: bill, Outcome: late}, 0)
 	}
 }
 
@@ -62,26 +81,41 @@ func (e *evaluation) explainInvoices(ctx context.Context) error {
 		slices.SortFunc(b.causes, func(x, y reconcile.CauseTotal) int {
 			return cmp.Or(cmp.Compare(max(y.Cents, -y.Cents), max(x.Cents, -x.Cents)), cmp.Compare(x.Cause, y.Cause))
 		})
-		if err := e.judgeTogether(ctx, b); err != nil {
+	}
+	exempt, err := e.settledBeforeLimit(ctx)
+	if err != nil {
+		return err
+	}
+	for _, v := range e.own {
+		if err := e.judgeTogether(ctx, e.bills[v.InvoiceKey], exempt[v.Canonical()]); err != nil {
 			return err
 		}
 	}
 	return e.tally.flush(ctx, e.tx, 0)
 }
 
-func (e *evaluation) judgeTogether(ctx context.Context, b *bill) error {
+// settledBeforeLimit returns the invoices that were paid or closed before the limit on routine differences existed.
+func (e *evaluation) settledBeforeLimit(ctx context.Context) (map[reconcile.InvoiceKey]bool, error) {
+	settled, key := make(map[reconcile.InvoiceKey]bool), reconcile.InvoiceKey{Carrier: e.Carrier}
+	return settled, e.each(ctx, `SELECT account, invoice_no, currency FROM invoices WHERE carrier = @carrier AND earlier_state IS NOT NULL`,
+		[]any{&key.Account, &key.InvoiceNo, &key.Currency}, func() { settled[key.Canonical()] = true })
+}
+
+func (e *evaluation) judgeTogether(ctx context.Context, b *bill, exempt bool) error {
 	sum := func(outcome string) reconcile.Sum { return e.tally.sums[resultKey{Bill: b.id, Outcome: outcome}] }
-	var routine []reconcile.RoutineTotal
-	var parcels int64
+	routine := []reconcile.RoutineTotal{{Cause: reconcile.CauseSeveral}}
+	if !exempt {
+		routine[0].Count = sum(raised).Count
+	}
 	for _, c := range b.causes {
-		if parcels += c.Routine.Count; c.Routine.Count > 0 {
+		if c.Routine.Count > 0 {
 			routine = append(routine, reconcile.RoutineTotal{
 				Cause: c.Cause, Sum: c.Routine, Credited: sum(creditedPrefix + string(c.Cause)).Cents, Tax: sum(taxPrefix + string(c.Cause)).Cents,
 			})
 		}
 	}
-	volume := e.next.Volumes[b.id]
-	if 2*sum(late).Count > parcels {
+	volume := e.volume(b)
+	if 2*sum(late).Count > sum(raised).Count {
 		volume = e.recentVolume(b)
 	}
 	verdict, ids := e.rules.JudgeTogether(b.Version, volume, routine)
@@ -91,6 +125,21 @@ func (e *evaluation) judgeTogether(ctx context.Context, b *bill) error {
 	return e.keep(ctx, "", verdict, nil)
 }
 
+// volume returns the number of labels that an invoice bills, and their quotes. Freight that is not owed must not raise its limit.
+func (e *evaluation) volume(b *bill) reconcile.Sum {
+	volume, quoted := e.next.Volumes[b.id], b.Lines.Cents
+	if b.Carrier != e.Carrier {
+		return volume // Only its own account has its causes.
+	}
+	for _, c := range b.causes {
+		quoted -= c.Cents
+	}
+	return reconcile.Sum{Count: volume.Count - e.tally.sums[resultKey{Bill: b.id, Outcome: billedElsewhere}].Count, Cents: quoted}
+}
+
+// billedElsewhere is the outcome that counts the labels whose freight an invoice repeats from another.
+const billedElsewhere = "billed elsewhere"
+
 // correctionDays is the time in which carriers send most corrections.
 const correctionDays invoice.Date = 35
 
@@ -99,7 +148,7 @@ const correctionDays invoice.Date = 35
 func (e *evaluation) recentVolume(b *bill) (largest reconcile.Sum) {
 	for _, o := range e.bills {
 		if o.Date <= b.Date && o.Date >= b.Date-correctionDays && o.Currency == b.Currency && reconcile.SameAccount(o.Account, b.Account) {
-			volume := e.next.Volumes[o.id]
+			volume := e.volume(o)
 			largest = reconcile.Sum{Count: max(largest.Count, volume.Count), Cents: max(largest.Cents, volume.Cents)}
 		}
 	}

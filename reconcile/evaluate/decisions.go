@@ -16,28 +16,45 @@ import (
 // isDecided is true of a finding that has a person's decision, or had one when it cleared or grew.
 const isDecided = `coalesce(cleared_from, state) IN ('acknowledged', 'disputed', 'credited')`
 
+// withheldFromPaid is true of a finding "f" that an earlier release withheld from a paid invoice. It stays until the invoice is paid
+// in full, so that a wider allowance cannot make its amount payable.
+const withheldFromPaid = `f.withheld_from_paid AND (
+	SELECT coalesce(sum(p.cents), 0) FROM invoice_payments p
+	WHERE (p.carrier, reconcile_key(p.invoice_no), reconcile_key(p.account), p.currency) = (f.carrier, reconcile_key(f.invoice_no), reconcile_key(f.account), f.currency)
+) < (
+	SELECT max(coalesce(i.stated_cents, i.cents)) FROM invoices i
+	WHERE (i.carrier, i.invoice_no, i.account, i.currency) = (f.carrier, f.invoice_no, f.account, f.currency)
+)`
+
 // decisionsQuery reads the decided findings in scope. An unknown_charge finding also stays while another finding of its parcel
 // is decided, because its line would otherwise change that finding's amount. A disputed charge has its own record.
 var decisionsQuery = `
 	WITH examined AS NOT MATERIALIZED (SELECT * FROM findings WHERE carrier = ANY (@billers) AND ` + isExamined + `)
 	SELECT ` + record.StoredColumns + `
-	FROM examined
-	WHERE ` + isDecided + ` OR kind = 'unknown_charge' AND tracking_no <> '' AND (state <> 'cleared' OR credited_cents > 0)
+	FROM examined f
+	WHERE ` + isDecided + ` OR ` + withheldFromPaid + ` OR kind = 'unknown_charge' AND tracking_no <> '' AND (state <> 'cleared' OR credited_cents > 0)
 		AND (invoice_no, tracking_no) IN (SELECT invoice_no, tracking_no FROM examined WHERE ` + isDecided + `)`
 
 // loadDecisions tells the rules which findings must stay as they are, and which held amounts people have approved.
 func (e *evaluation) loadDecisions(ctx context.Context) error {
-	e.rules.Approvals, e.rules.Decided = make(map[string]reconcile.Stake), make(map[string]bool)
+	e.rules.Approvals, e.rules.Decided, e.rules.Stored = make(map[string]reconcile.Stake), make(map[string]bool), make(map[string]int64)
 	for s, err := range stream(ctx, e, "decisions", decisionsQuery, record.ScanStored) {
 		if err != nil {
 			return err
+		}
+		if s.Decision != "" {
+			e.rules.Stored[s.ID] = s.Covered.Amount()
 		}
 		if s.Decision == reconcile.Acknowledged && s.Hold() > 0 {
 			e.rules.Approvals[s.ID] = s.Covered
 		}
 		e.rules.Decided[s.ID] = s.Kind != reconcile.DisputedCharge && (s.Kind != reconcile.VoidCreditMissing || e.claimedEarly(s))
 	}
-	return nil
+	var id string
+	var cents int64
+	return e.each(ctx, `
+		SELECT finding_id, difference_cents FROM findings WHERE carrier = @carrier AND key = '' AND kind = 'small_differences' AND state IN ('new', 'open')`,
+		[]any{&id, &cents}, func() { e.rules.Stored[id] = cents })
 }
 
 // claimedEarly reports whether a refund was decided as overdue before the current rules would call it so.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/finance/caveat"
 	"waybill/internal/operations/archive"
 	"waybill/outbox"
 	"waybill/reconcile"
@@ -61,6 +62,8 @@ type Outcome struct {
 	SharedWith []string
 
 	partners store.Partners
+	// unallocated has what is left of each credit, by id, if the evaluation is not saved.
+	unallocated map[string]caveat.Credit
 }
 
 // evaluation is the state of one pass over a snapshot.
@@ -96,8 +99,9 @@ type evaluation struct {
 	tally    tally
 	findings tracker
 	credits  creditRows
-	// allocated has the credits that people have allocated, by id.
-	allocated map[string]reconcile.Credit
+	// allocated has the credits that people have allocated, by id. creditShops has the shops of their labels.
+	allocated   map[string]reconcile.Credit
+	creditShops map[string]string
 	// onlyKeys, if set, limits [evaluation.groups] to the groups with these keys.
 	onlyKeys []string
 }
@@ -173,6 +177,7 @@ func (s *Session) begin(ctx context.Context, r Request, emit func(reconcile.Find
 	e.rules.KeysSince = now.Add(-r.KeyTTL)
 	e.saves = s.mode == Keep && !e.LookBack
 	e.Incremental = r.Incremental && e.saves
+	e.unallocated, e.creditShops = make(map[string]caveat.Credit), make(map[string]string)
 	e.credits.unapplied = make(map[int64]reconcile.Allocation)
 	e.findings = tracker{
 		tx: e.tx, carrier: r.Carrier, asOf: r.AsOf, emit: emit, stateless: s.mode == Isolated, unreliable: make(map[reconcile.InvoiceKey]bool),

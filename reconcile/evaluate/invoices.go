@@ -61,6 +61,9 @@ func (e *evaluation) resolve(ctx context.Context) (err error) {
 		return fmt.Errorf("reading invoices: %w", err)
 	}
 	filedTwice, err := e.joinCopies(ctx)
+	if err == nil {
+		err = e.preferPaid(ctx)
+	}
 	if err != nil {
 		return err
 	}
@@ -80,6 +83,32 @@ func (e *evaluation) resolve(ctx context.Context) (err error) {
 	e.resolved.Findings = append(e.resolved.Findings, filedTwice...)
 	e.listOwn()
 	return err
+}
+
+// reusedQuery lists the copies whose invoice number a carrier has used on dates far apart, and whether each has the date of the
+// invoice that was paid. Without a payment, that is the earliest date.
+const reusedQuery = `
+	SELECT invoice_id, invoice_date = first_value(invoice_date) OVER (PARTITION BY ids ORDER BY abs(invoice_date - paid_on), invoice_date)
+	FROM (
+		SELECT carrier, reconcile_key(account) AS account, reconcile_key(invoice_no) AS number, array_agg(invoice_id) AS ids
+		FROM invoices WHERE carrier = ANY (@billers) AND NOT superseded AND origin = ''
+		GROUP BY 1, 2, 3, currency HAVING max(invoice_date) - min(invoice_date) > 90
+	) AS r
+	JOIN invoices ON invoice_id = ANY (ids)
+	CROSS JOIN LATERAL (
+		SELECT min(paid_on) AS paid_on FROM invoice_payments p
+		WHERE (p.carrier, reconcile_key(p.invoice_no), reconcile_key(p.account)) = (r.carrier, r.number, r.account)
+	) AS p`
+
+// preferPaid keeps an invoice in force when another with its number arrives.
+func (e *evaluation) preferPaid(ctx context.Context) error {
+	var id int64
+	var paid bool
+	return e.each(ctx, reusedQuery, []any{&id, &paid}, func() {
+		if at := slices.IndexFunc(e.copies, func(c *reconcile.Copy) bool { return c.ID == id }); at >= 0 {
+			e.copies[at].Preferred = paid
+		}
+	})
 }
 
 // mergeQuery finds the rows that several copies share, unless that is cached. A feed's row is

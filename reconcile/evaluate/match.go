@@ -150,6 +150,9 @@ func (e *evaluation) match(ctx context.Context, group reconcile.Group) error {
 	e.Progress.Add(len(group.Charges))
 	group, repeats, conflicts := group.WithoutRepeats()
 	verdict := e.rulesFor(group).Judge(group)
+	if group.TrackingNo == "" {
+		e.deductRepeatedTax(verdict)
+	}
 	// Only a partner's own evaluation reports its findings.
 	verdict.Findings = slices.DeleteFunc(append(verdict.Findings, conflicts...), func(f reconcile.Finding) bool { return f.Carrier != e.Carrier })
 	return e.keep(ctx, group.TrackingNo, verdict, repeats)

@@ -96,7 +96,7 @@ func (e *evaluation) saveInvoices(ctx context.Context) error {
 		}
 		b, payable := e.bills[v.InvoiceKey], e.payable(v)
 		detail := b.detail()
-		detail.Movements = e.movements(v)
+		detail.Movements, detail.Refunds = e.movements(v), payable.Refunds
 		detail.Buckets, detail.Repeated = make(map[string]reconcile.Sum), e.tally.sums[resultKey{Bill: b.id, Outcome: repeated}]
 		for bucket, sum := range v.Buckets {
 			if sum != (reconcile.Sum{}) {

@@ -112,13 +112,18 @@ func (e *evaluation) stageLines(ctx context.Context) error {
 // bill is an invoice that counts. Its id, the bill number, is that of its first copy.
 type bill struct {
 	*reconcile.Version
-	id     int64
-	sums   reconcile.InvoiceSums
-	causes []reconcile.CauseTotal
+	id      int64
+	sums    reconcile.InvoiceSums
+	causes  []reconcile.CauseTotal
+	refunds *reconcile.FixedOffsets
 }
 
 func (e *evaluation) billOf(c *reconcile.Charge) *bill {
 	return e.bills[reconcile.InvoiceKey{Carrier: c.Carrier, Account: c.Account, InvoiceNo: c.InvoiceNo, Currency: c.Amount.Currency}]
+}
+
+func (e *evaluation) billOfFinding(f reconcile.Finding) *bill {
+	return e.bills[reconcile.InvoiceKey{Carrier: f.Carrier, Account: f.Account, InvoiceNo: f.InvoiceNo, Currency: f.Billed.Currency}]
 }
 
 // detail says which of the stored lines count.

@@ -3,8 +3,10 @@ package evaluate
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"waybill/reconcile"
+	"waybill/reconcile/invoice"
 )
 
 // sumsQuery adds up the tax on each whole invoice, and its account fees. See [reconcile.InvoiceSums].
@@ -38,8 +40,11 @@ const taxBaseQuery = `
 // volumeQuery counts the labels whose freight each invoice bills, and adds up their prices.
 const volumeQuery = `
 	SELECT bill_no, count(*), sum(cost_cents)
-	FROM (SELECT DISTINCT bill_no, key FROM staged_lines WHERE bill_no = ANY (@changed_bills) AND kind = 'freight' AND cents > 0 AND NOT correction) AS s
-	JOIN scope_labels l ON ` + labelKey + ` = s.key AND l.carrier = ANY (@partners)
+	FROM (
+		SELECT bill_no, key, max(coalesce(nullif(ship_date, 0), invoice_date)) AS day
+		FROM staged_lines WHERE bill_no = ANY (@changed_bills) AND kind = 'freight' AND cents > 0 AND NOT correction GROUP BY 1, 2
+	) AS s
+	JOIN scope_labels l ON ` + labelKey + ` = s.key AND l.carrier = ANY (@partners) AND s.day - (` + dayBeforePurchase + `) BETWEEN 1 - @early AND 1 + @late
 	GROUP BY 1`
 
 // sumInvoices computes the sums of the invoices that changed, whose lines are all in scope. Those of the
@@ -86,4 +91,17 @@ func (e *evaluation) sumInvoices(ctx context.Context) error {
 		b.sums.Prepaid = e.Rules.prepaid(b.Version)
 	}
 	return nil
+}
+
+// deductRepeatedTax takes the repeats in an account's verdict out of the tax that its invoices' parcels share. Accounts are judged
+// before parcels, and this one will be in the next evaluation too.
+func (e *evaluation) deductRepeatedTax(v reconcile.Verdict) {
+	seen := make(map[string]bool)
+	for _, f := range slices.Concat(v.Findings, v.Settled) {
+		if f.Kind == reconcile.PossibleDuplicateLine && f.ChargeKind == invoice.Tax && !seen[f.ID] {
+			seen[f.ID] = true
+			e.billOfFinding(f).sums.Tax -= f.Parts.Total()
+			e.tally.addResult("", resultKey{Outcome: recheck}, 0)
+		}
+	}
 }

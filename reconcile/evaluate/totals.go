@@ -74,9 +74,10 @@ func (t *tally) addResult(key string, k resultKey, cents int64) {
 func (e *evaluation) addVerdict(key string, v reconcile.Verdict, repeats []reconcile.Charge) {
 	t := &e.tally
 	e.addLines(key, v, repeats)
-	for _, d := range v.Differences {
-		if d.Line.Carrier == e.Carrier {
-			t.addDifference(key, e.billOf(d.Line).id, d)
+	e.addDifferences(key, v.Differences)
+	for _, f := range slices.Concat(v.Findings, v.Settled) {
+		if f.Kind == reconcile.BilledTwice && f.Why == reconcile.OnAnotherInvoice && f.ChargeKind == invoice.Freight && !f.Settled && f.Carrier == e.Carrier {
+			t.addResult(key, resultKey{Bill: e.billOfFinding(f).id, Outcome: billedElsewhere}, 0)
 		}
 	}
 	for _, f := range v.Settled {
@@ -119,6 +120,9 @@ func (e *evaluation) addLines(key string, v reconcile.Verdict, repeats []reconci
 			add(a.Charge, recorded, a.Net+a.Tax)
 		} else {
 			add(a.Credit, credited, -a.Net-a.Tax)
+			if to := e.billOf(a.Charge); !to.sums.Prepaid {
+				add(a.Credit, refundsPrefix+to.ID(), a.Net+a.Tax)
+			}
 		}
 	}
 }

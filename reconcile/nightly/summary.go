@@ -15,6 +15,7 @@ import (
 	"waybill/carrier"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/internal/notify"
+	"waybill/reconcile/internal/payment"
 	"waybill/reconcile/report"
 	"waybill/reconcile/store"
 )
@@ -51,6 +52,7 @@ type CarrierSummary struct {
 	Report    string           `json:"report"`
 	// Groups are the findings that need review. One decision can cover a whole group.
 	Groups []store.GroupTally `json:"groups"`
+	payment.Summary
 
 	findings []string
 }
@@ -90,7 +92,7 @@ func (s *Summary) addCarrier(name, dir string, out *report.Report, outcome evalu
 	s.ExitStatus = max(s.ExitStatus, out.Result().ExitStatus())
 	s.Carriers = append(s.Carriers, CarrierSummary{
 		Name: name, ExitStatus: out.Result().ExitStatus(), ToReview: out.ToReview(), OpenCents: make(map[string]int64),
-		Report: filepath.Join(dir, report.PageName), findings: lines,
+		Report: filepath.Join(dir, report.PageName), findings: lines, Summary: out.Payment(),
 	})
 }
 
@@ -139,6 +141,7 @@ func (s *Summary) String() string {
 			fmt.Fprintf(&b, ", earliest deadline %s", c.Deadline)
 		}
 		fmt.Fprintln(&b)
+		list(c.amounts())
 		for _, g := range c.Groups {
 			fmt.Fprintf(&b, "  %s: %s\n", g.Title, g.Summary())
 		}
@@ -149,6 +152,18 @@ func (s *Summary) String() string {
 		list(from.Errors)
 	}
 	return b.String()
+}
+
+func (c CarrierSummary) amounts() (lines []string) {
+	for _, t := range c.Totals {
+		amount := func(cents int64) string { return carrier.Money{Cents: cents, Currency: t.Currency}.Decimal() }
+		lines = append(lines, fmt.Sprintf("%s: %s to pay, %s withheld, %s accrued, %s approved above the quotes without review",
+			t.Currency, amount(t.ToPay), amount(t.Withheld), amount(t.Accrued), amount(t.AboveQuotes)))
+	}
+	for _, w := range c.Warnings {
+		lines = append(lines, "Warning: "+w.Problem+" "+w.Advice)
+	}
+	return lines
 }
 
 func (s *Summary) message() notify.Message {

@@ -21,9 +21,10 @@ type accrual struct {
 	unpriced                int64
 }
 
-// Add counts a finding if it is about an unbilled label that has not been written off.
+// Add counts a finding if it accrues an amount, or is about an unbilled label that has none to accrue.
 func (a *Accruals) Add(f reconcile.Finding) {
-	if f.Kind != reconcile.Pending && f.Kind != reconcile.NeverBilled || f.DisputeStatus() == reconcile.WrittenOff {
+	unbilled := (f.Kind == reconcile.Pending || f.Kind == reconcile.NeverBilled) && f.DisputeStatus() != reconcile.WrittenOff
+	if f.Accrued() == 0 && !unbilled {
 		return
 	}
 	if a.rows == nil {

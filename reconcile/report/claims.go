@@ -127,9 +127,21 @@ func (c *claims) cells(f reconcile.Finding) []cell {
 		textCell(f.ID), textCell(f.TrackingNo), textCell(f.InvoiceNo), dateCell(f.InvoiceDate),
 		textCell(printedLineNo(f)), billedIn(f, f.Held()), textCell(f.Billed.Currency),
 		textCell(cmp.Or(guideTo(f.Kind).claim, "We dispute this charge: "+strings.ToLower(Title(f.Kind)))), textCell(evidence(f, voided) + amountNote(f)), textCell(voided),
-		textCell(f.OtherInvoiceNo), moneyCell(f.Billed), moneyCell(f.Expected), textCell(f.Text),
+		textCell(f.OtherInvoiceNo), moneyCell(f.Billed), moneyCell(f.Expected), textCell(chargeText(f)),
 		textCell(f.Reference), dateCell(f.DisputeBy), textCell(string(f.State)), billedIn(f, f.Tax), billedIn(f, f.Credited),
 	}
+}
+
+// chargeText names every charge that a claim includes.
+func chargeText(f reconcile.Finding) string {
+	if f.Parts == nil || len(*f.Parts) == 1 {
+		return f.Text
+	}
+	var charges []string
+	for _, p := range *f.Parts {
+		charges = append(charges, cmp.Or(p.Text, CauseTitle(reconcile.Cause(p.Cause)))+" "+billedIn(f, p.Cents).csv())
+	}
+	return strings.Join(charges, "; ")
 }
 
 // printedLineNo returns the line number that the carrier knows, if there is one. In a mapped file without line numbers,
@@ -162,6 +174,8 @@ func evidence(f reconcile.Finding, voided string) string {
 	switch {
 	case f.Kind == reconcile.DisputedCharge:
 		return f.Advice
+	case f.Kind == reconcile.PossibleDuplicateLine && f.TrackingNo == "" && f.OtherInvoiceNo != "":
+		return "The same charge is already on invoice " + f.OtherInvoiceNo
 	case f.Kind == reconcile.PossibleDuplicateLine && f.OtherInvoiceNo == "", f.OtherInvoiceNo != "" && f.OtherInvoiceNo == f.InvoiceNo:
 		return "This invoice charges the same shipment more than once"
 	case f.OtherInvoiceNo != "":

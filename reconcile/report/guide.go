@@ -33,7 +33,7 @@ func Title(k reconcile.Kind) string { return guideTo(k).title }
 
 // Advice says what to do about a finding.
 func Advice(f reconcile.Finding) string {
-	if f.Provisional && f.Advice == "" && guideTo(f.Kind).claim != "" {
+	if f.Provisional && (f.Advice == "" || f.OtherInvoiceNo != "") && guideTo(f.Kind).claim != "" {
 		return "Resolve the problem with this invoice first: it may explain the difference."
 	}
 	action := guideTo(f.Kind).action
@@ -65,8 +65,8 @@ var reasonAdvice = map[reconcile.Reason]string{
 	reconcile.UnderAnotherNumber: "The second charge has a new tracking number, as a return to sender does. " +
 		"If the parcel came back, acknowledge the finding. Otherwise dispute it.",
 	reconcile.BeforeSince: "No action needed. The parcel was shipped before Waybill's first day.",
-	reconcile.CreditAboveCharges: "The carrier credited more than it billed for this label, and may take the excess back. " +
-		"Check for a missing invoice.",
+	reconcile.CreditAboveCharges: "The carrier credited more than it billed for this label. If the credit is also for other parcels, " +
+		"allocate the rest to their findings. Otherwise check for a missing invoice.",
 }
 
 var guides = map[reconcile.Kind]guide{

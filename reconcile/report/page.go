@@ -5,6 +5,8 @@ import (
 	"html/template"
 	"io"
 	"net/url"
+
+	"waybill/internal/finance/caveat"
 )
 
 // PageName is the report as one self-contained, printable HTML page.
@@ -28,8 +30,7 @@ var pageTemplate = template.Must(template.New(PageName).Funcs(template.FuncMap{"
 type page struct {
 	Totals     []totalRow
 	NotClaimed []summaryOmission
-	// MayBeTooLow is true if an unallocated credit may refund an amount that is also withheld.
-	MayBeTooLow bool
+	Warnings   []caveat.Warning
 
 	Carrier string
 	AsOf    string
@@ -90,11 +91,11 @@ type footingOf struct {
 	Bars     []bar
 }
 
-type totalRow struct{ Currency, Billed, Held, Approved, Paid, ToPay, Accrued string }
+type totalRow struct{ Currency, Billed, Held, Approved, Paid, ToPay, Accrued, AboveQuotes string }
 
 type invoiceRow struct {
 	Carrier, InvoiceNo, Date, Account, Currency, Stated, Sum, Difference, Pay, Hold, Paid, Due string
-	Foots                                                                                      bool
+	Foots, Doubtful                                                                            bool
 }
 
 type labelsOf struct {
@@ -150,7 +151,7 @@ func newPage(t *tally, run Run, s *summary) *page {
 		p.MoreCleared = grouped(more)
 	}
 	p.Invoices, p.MoreInvoices = pageInvoices(s.Invoices)
-	p.MayBeTooLow = t.looseCredit && len(t.holds) > 0
+	p.Warnings = s.Warnings
 	p.Totals, p.NotClaimed = pageTotals(s.Totals), s.NotClaimed
 	return p
 }

@@ -18,6 +18,9 @@ func pageVerdict(s *summary) string {
 		return "Do not act on the amounts yet: " + distrustedBy(s.Findings) +
 			". Fix that and run again: other findings may result from it."
 	case Findings:
+		if s.Urgent == 0 {
+			return s.Warnings[0].Problem
+		}
 	}
 	verdict := fmt.Sprintf("%s review, and %s.", plural(s.Urgent, "item needs", "items need"), addsUp(s.Footing))
 	if claimed := claimedByCurrency(s.Claims); len(claimed) > 0 {

@@ -87,7 +87,7 @@ func bucketTone(bucket string) string {
 
 func pageTotals(totals []summaryTotal) (rows []totalRow) {
 	for _, t := range totals {
-		rows = append(rows, totalRow{t.Currency, printed(t.Billed), printed(t.Held), printed(t.Approved), printed(t.Paid), printed(t.ToPay), printed(t.Accrued)})
+		rows = append(rows, totalRow{t.Currency, printed(t.Billed), printed(t.Held), printed(t.Approved), printed(t.Paid), printed(t.ToPay), printed(t.Accrued), printed(t.AboveQuotes)})
 	}
 	return rows
 }
@@ -106,7 +106,7 @@ func pageInvoices(all []summaryInvoice) (shown []invoiceRow, more string) {
 		shown = append(shown, invoiceRow{
 			Carrier: clean(i.Carrier), InvoiceNo: clean(i.InvoiceNo), Date: i.Date, Account: clean(i.Account),
 			Currency: i.Currency, Stated: stated, Sum: printed(i.Sum), Difference: printed(i.Difference),
-			Foots: i.Foots, Pay: printed(i.ToPay), Hold: printed(i.Hold), Due: i.due.String(),
+			Foots: i.Foots, Doubtful: len(i.Warnings) > 0, Pay: printed(i.ToPay), Hold: printed(i.Hold), Due: i.due.String(),
 			Paid: printed(money(i.Paid.Minor+i.CreditApplied.Minor, i.Currency)),
 		})
 	}

@@ -18,7 +18,9 @@ import (
 	"strings"
 	"time"
 
+	"waybill/internal/finance/caveat"
 	"waybill/reconcile"
+	"waybill/reconcile/internal/payment"
 	"waybill/reconcile/invoice"
 )
 
@@ -83,6 +85,9 @@ type Run struct {
 	// Payables has the payments and due dates of all of the carrier's invoices, also those that are not
 	// in Invoices. The report adds the holds. An invoice that is missing here counts as unpaid.
 	Payables []reconcile.Payable
+
+	// Caveats is what the warnings about the amounts to pay depend on.
+	Caveats caveat.Facts
 }
 
 // Check returns an error if the totals do not add up. Call it before storing a run's findings, because [Report.Publish]
@@ -153,6 +158,17 @@ func (r *Report) Find(f reconcile.Finding) error {
 
 // Result returns the overall result of the findings added so far.
 func (r *Report) Result() Result { return r.tally.result() }
+
+// Payment returns the amounts to pay and their warnings, after Publish.
+func (r *Report) Payment() payment.Summary {
+	s := payment.Summary{Warnings: r.published.Warnings}
+	for _, t := range r.published.Totals {
+		s.Totals = append(s.Totals, payment.Total{
+			Currency: t.Currency, ToPay: t.ToPay.Minor, Withheld: t.Held.Minor, Accrued: t.Accrued.Minor, AboveQuotes: t.AboveQuotes.Minor,
+		})
+	}
+	return s
+}
 
 // Page returns report.html after Publish.
 func (r *Report) Page() []byte { return r.page.Bytes() }

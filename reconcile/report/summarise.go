@@ -6,12 +6,15 @@ import (
 	"slices"
 
 	"waybill/carrier"
+	"waybill/internal/finance/caveat"
 	"waybill/reconcile"
 )
 
 // summarise adds up what was found.
 func (r *Report) summarise(run Run) *summary {
-	p := r.parameters
+	p, payables := r.parameters, r.payables(run)
+	caveats := run.Caveats.Find(slices.Collect(maps.Values(payables)))
+	r.tally.doubtful = len(caveats) > 0
 	s := &summary{
 		SchemaVersion: summarySchema,
 		ExitStatus:    r.Result().ExitStatus(),
@@ -24,6 +27,7 @@ func (r *Report) summarise(run Run) *summary {
 			GraceDays: p.GraceDays,
 			KeyTTL:    p.KeyTTL,
 		},
+		Warnings:      caveats.Warnings(),
 		CompletedKeys: run.CompletedKeys,
 		Footing:       summariseFooting(run.Invoices),
 		Urgent:        r.tally.urgent,
@@ -36,9 +40,8 @@ func (r *Report) summarise(run Run) *summary {
 	for _, f := range run.Files {
 		s.Files = append(s.Files, summaryFile(f))
 	}
-	payables := r.payables(run)
 	for _, i := range run.Invoices {
-		s.Invoices = append(s.Invoices, summariseInvoice(i, payables[i.Canonical()]))
+		s.Invoices = append(s.Invoices, summariseInvoice(i, payables[i.Canonical()], caveats))
 	}
 	s.Totals, s.NotClaimed = summariseTotals(s.Invoices, r.accruals.byCurrency()), r.claims.summariseOmissions()
 	for _, f := range r.tally.totals.Findings() {
@@ -54,7 +57,7 @@ func (r *Report) summarise(run Run) *summary {
 	return s
 }
 
-func summariseInvoice(i *reconcile.Invoice, p *reconcile.Payable) summaryInvoice {
+func summariseInvoice(i *reconcile.Invoice, p *reconcile.Payable, caveats caveat.List) summaryInvoice {
 	out := summaryInvoice{
 		Carrier:    i.Carrier,
 		InvoiceNo:  i.InvoiceNo,
@@ -72,6 +75,7 @@ func summariseInvoice(i *reconcile.Invoice, p *reconcile.Payable) summaryInvoice
 
 		Paid: money(p.Paid, i.Currency), CreditApplied: money(p.CreditApplied, i.Currency), ToPay: money(p.Owed(), i.Currency),
 		DueDate: p.Due.String(), due: p.Due, Prepaid: p.Prepaid,
+		AboveQuotes: money(p.AboveQuotes, i.Currency), Warnings: caveats.For(p.InvoiceKey, p.Prepaid).Codes(),
 	}
 	if !i.Unstated {
 		out.Stated = new(money(i.StatedCents, i.Currency))

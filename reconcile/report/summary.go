@@ -5,6 +5,7 @@ import (
 	"encoding/json/v2"
 	"io"
 
+	"waybill/internal/finance/caveat"
 	"waybill/reconcile"
 	"waybill/reconcile/invoice"
 )
@@ -42,6 +43,7 @@ type summary struct {
 	VoidCredits   []summaryVoidCredit `json:"void_credits"`
 	Totals        []summaryTotal      `json:"totals"`
 	NotClaimed    []summaryOmission   `json:"not_claimed"`
+	Warnings      []caveat.Warning    `json:"warnings"`
 	Outputs       []summaryOutput     `json:"outputs"`
 }
 
@@ -101,19 +103,22 @@ type summaryInvoice struct {
 	ToPay         summaryMoney `json:"to_pay"`
 	DueDate       string       `json:"due_date,omitzero"`
 	Prepaid       bool         `json:"prepaid"`
+	AboveQuotes   summaryMoney `json:"approved_above_quotes"`
+	Warnings      []string     `json:"warnings"`
 
 	due invoice.Date
 }
 
 // summaryTotal is the listed invoices of one currency, and the accrual. Billed is net of credits.
 type summaryTotal struct {
-	Currency string       `json:"currency"`
-	Billed   summaryMoney `json:"billed"`
-	Approved summaryMoney `json:"approved"`
-	Held     summaryMoney `json:"held"`
-	Paid     summaryMoney `json:"paid"`
-	ToPay    summaryMoney `json:"to_pay"`
-	Accrued  summaryMoney `json:"accrued"`
+	Currency    string       `json:"currency"`
+	Billed      summaryMoney `json:"billed"`
+	Approved    summaryMoney `json:"approved"`
+	Held        summaryMoney `json:"held"`
+	Paid        summaryMoney `json:"paid"`
+	ToPay       summaryMoney `json:"to_pay"`
+	Accrued     summaryMoney `json:"accrued"`
+	AboveQuotes summaryMoney `json:"approved_above_quotes"`
 }
 
 // summaryOmission is the held or disputed findings that the dispute files leave out for one reason.

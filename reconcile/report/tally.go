@@ -34,8 +34,8 @@ type tally struct {
 	// holds is the amount to withhold by invoice; causes counts rejected rows by causeOf.
 	holds  map[reconcile.InvoiceKey]reconcile.Hold
 	causes map[string]int64
-	// looseCredit is true if a credit that matches no charge is waiting to be allocated.
-	looseCredit bool
+	// doubtful is true if an amount to pay has a warning.
+	doubtful bool
 	// outside names the first invoices dated after the as-of day.
 	outside []string
 
@@ -89,7 +89,6 @@ func (t *tally) add(f reconcile.Finding) {
 	if f.Held() > 0 {
 		t.holds[f.InvoiceKey()] = t.holds[f.InvoiceKey()].With(f)
 	}
-	t.looseCredit = t.looseCredit || f.Kind == reconcile.BilledNoLabel && f.Billed.Cents < 0 && !settled(f)
 	if f.Kind == reconcile.InvoiceOutsidePeriod && len(t.outside) < maxUrgent {
 		t.outside = append(t.outside, clean(f.InvoiceNo)+" of "+f.InvoiceDate.String())
 	}
@@ -199,7 +198,7 @@ func (t *tally) result() Result {
 	switch {
 	case t.distrusted:
 		return Distrusted
-	case t.urgent > 0:
+	case t.urgent > 0, t.doubtful:
 		return Findings
 	default:
 		return Clean

@@ -36,7 +36,7 @@ func (r *Report) Print(to io.Writer) error {
 	printChanges(w, s.Changes)
 	printClaims(w, s.Claims)
 	printOmissions(w, s.NotClaimed)
-	fmt.Fprintf(w, "Result: %s (exit status %d)\nReport: %s\nAll findings: %s\n", verdict(s.Result), s.ExitStatus,
+	fmt.Fprintf(w, "Result: %s (exit status %d)\nReport: %s\nAll findings: %s\n", s.verdict(), s.ExitStatus,
 		filepath.Join(r.files.dir, PageName), filepath.Join(r.files.dir, ExceptionsName))
 	if err := w.Flush(); err != nil {
 		return fmt.Errorf("printing the summary: %w", err)
@@ -45,11 +45,14 @@ func (r *Report) Print(to io.Writer) error {
 }
 
 // verdict is a result in words.
-func verdict(r Result) string {
-	switch r {
+func (s *summary) verdict() string {
+	switch s.Result {
 	case Clean:
 		return "clean"
 	case Findings:
+		if s.Urgent == 0 {
+			return "the amount to pay needs review"
+		}
 		return "findings need review"
 	default:
 		return "fix the input problems first, other findings may result from them"
@@ -133,6 +136,7 @@ func printTotals(w io.Writer, totals []summaryTotal) {
 		for i, amount := range []summaryMoney{t.Billed, t.Held, t.Approved, t.Paid, t.ToPay, t.Accrued} {
 			fmt.Fprintf(w, "  %-18s %14s\n", []string{"billed", "held", "approved", "paid", "to pay", "accrued"}[i], amount.Decimal)
 		}
+		fmt.Fprintf(w, "  %-18s %14s  approved without review\n", "above the quotes", t.AboveQuotes.Decimal)
 		fmt.Fprintln(w)
 	}
 }

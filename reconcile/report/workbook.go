@@ -185,7 +185,13 @@ func (w *workbook) writeSummary(s *summary) error {
 	sheet := w.sheet(sheetSummary)
 	p := s.Parameters
 	sheet.strong(textCell("Reconciliation of " + p.Carrier + " as of " + p.AsOf))
-	sheet.row(textCell("Result"), textCell(verdict(s.Result)))
+	sheet.row(textCell("Result"), textCell(s.verdict()))
+	for _, warning := range s.Warnings {
+		sheet.row(textCell("Warning"), textCell(warning.Problem+" "+warning.Advice))
+	}
+	for _, t := range s.Totals {
+		sheet.row(textCell("Approved above the quotes"), moneyCell(t.AboveQuotes.of(t.Currency)), textCell(t.Currency))
+	}
 	sheet.row(textCell("Labels since"), textCell(p.Since))
 	sheet.row(textCell("Time zone"), textCell(p.Timezone))
 	sheet.row(textCell("Days of grace"), wholeCell(p.GraceDays))

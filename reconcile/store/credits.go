@@ -14,7 +14,7 @@ import (
 	"waybill/reconcile/invoice"
 )
 
-// AccountCredit is a credit that belongs to no label, or one that a person has recorded because it has no invoice line.
+// AccountCredit is a credit that no label explains in full, or one that a person has recorded because it has no invoice line.
 // Amounts are positive, in minor units, and include tax.
 type AccountCredit struct {
 	ID string

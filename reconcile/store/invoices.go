@@ -83,6 +83,7 @@ type invoiceRow struct {
 	InvoiceID     string
 	CreditedCents int64
 	HoldsAll      bool
+	Refunds       *reconcile.FixedOffsets
 }
 
 // invoiceQuery reads the invoices of accounts, with their holds and payments. An invoice whose file
@@ -113,7 +114,7 @@ const invoiceQuery = `
 		i.stated_cents, coalesce(i.lines, 0) AS lines, coalesce(i.cents, 0) AS line_cents,
 		coalesce(i.transfer_cents, 0) AS transfer_cents, i.foots IS NOT FALSE AS foots, i.prepaid IS TRUE AS prepaid,
 		coalesce(i.credited_cents, 0) AS credited_cents, coalesce(i.recorded_cents, 0) AS recorded_cents,
-		coalesce(p.cents, 0) AS paid_cents, coalesce(h.cents, 0) AS hold_cents,
+		coalesce(p.cents, 0) AS paid_cents, coalesce(h.cents, 0) AS hold_cents, i.detail -> 'refunds' AS refunds,
 		h.everything IS TRUE OR coalesce(i.invoice_id, 0) IN (TABLE withdrawn) AS holds_all
 	FROM totals i
 	FULL JOIN payments p USING (carrier, account_key, invoice_key, currency)
@@ -145,7 +146,7 @@ func (s *Store) settledInvoices(ctx context.Context, f InvoiceFilter) ([]Invoice
 		i.TotalCents, i.credited = *cmp.Or(i.StatedCents, &i.LineCents), r.CreditedCents
 		i.Withdrawn, i.id = r.InvoiceID == "", cmp.Or(r.InvoiceID, i.ID())
 		p := i.payable()
-		p.Held, p.Fixed = reconcile.Hold{Cents: r.HoldCents, All: r.HoldsAll}.Of(p), fixed
+		p.Held, p.Fixed, p.Refunds = reconcile.Hold{Cents: r.HoldCents, All: r.HoldsAll}.Of(p), fixed, r.Refunds
 		payables = append(payables, &p)
 		return i, err
 	})

@@ -59,7 +59,10 @@ func (s *Store) InvoiceContent(ctx context.Context, i Invoice) (InvoiceContent, 
 	if err != nil {
 		return InvoiceContent{}, err
 	}
-	content := InvoiceContent{Repeated: d.Repeated, Causes: d.Causes}
+	content := InvoiceContent{Repeated: d.Repeated}
+	if content.Causes, err = s.withWithheld(ctx, i, d.Causes); err != nil {
+		return content, err
+	}
 	for b := range reconcile.Buckets {
 		if sum, ok := d.Buckets[b.String()]; ok {
 			content.Buckets = append(content.Buckets, BucketTotal{b.String(), sum})

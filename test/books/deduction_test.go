@@ -67,12 +67,24 @@ type deduction struct {
 }
 
 // applyNegativeBalances moves credit notes and overpayments to the account's other invoices: first to where they are
-// fixed, then to the invoices whose charges were credited, then to the latest earlier open ones, and then to later ones.
+// fixed, then to the invoices whose charges they settle, then to others whose charges were credited,
+// then to the latest earlier open ones, and then to later ones.
 func (t *truth) applyNegativeBalances(fixed []*deduction) {
 	for _, d := range fixed {
 		// Like a payment, a fixed deduction stays even if an amount is withheld afterwards.
 		if from, to := t.owedOn(d.from), t.owedOn(d.to); from != nil && to != nil {
 			t.deduct(from, to, min(d.cents-t.deduction(d.from, d.to).cents, to.toPay()+to.held))
+		}
+	}
+	for _, from := range t.invoices {
+		for _, to := range t.invoices {
+			refunded := -t.deduction(from.invoice, to.invoice).cents
+			for _, s := range t.settlements {
+				if s.credit != nil && s.credit.invoice == from.invoice && s.line.invoice == to.invoice {
+					refunded += s.net + s.tax
+				}
+			}
+			t.deduct(from, to, min(to.toPay(), refunded))
 		}
 	}
 	for _, from := range t.invoices {

@@ -40,12 +40,13 @@ func (w *waybill) insertLabel(b *balance) {
 	}
 }
 
-// purchase is a label in US dollars for a single parcel.
+// purchase is a label in US dollars.
 type purchase struct {
 	entry, account, tracking string
 	cost                     int64
 	bought                   day
-	voided                   bool // three hours after the purchase
+	voided                   bool     // three hours after the purchase
+	pieces                   []string // the tracking numbers after the first
 }
 
 // insertPurchases stores many labels and their intents at once.
@@ -55,6 +56,7 @@ func (w *waybill) insertPurchases(purchases []purchase) {
 	for i, p := range purchases {
 		rows[i] = map[string]any{
 			"entry": p.entry, "account": p.account, "tracking": p.tracking, "cost": p.cost, "bought": p.bought.at(12, time.UTC), "voided": p.voided,
+			"numbers": append([]string{p.tracking}, p.pieces...),
 		}
 	}
 	testdb.Exec(w.t, w.pool, `
@@ -77,6 +79,13 @@ func (w *waybill) insertPurchases(purchases []purchase) {
 	testdb.Exec(w.t, w.pool, `
 		UPDATE labels SET void_state = 'voided', voided_at = bought_at + interval '3 hours'
 		FROM jsonb_to_recordset($1) AS p (tracking text, voided boolean) WHERE voided AND label_id = md5(p.tracking)::uuid`, rows)
+	testdb.Exec(w.t, w.pool, `
+		WITH shipments AS (
+			UPDATE labels SET pieces = cardinality(numbers) FROM jsonb_to_recordset($1) AS p (numbers text[])
+			WHERE cardinality(numbers) > 1 AND label_id = md5(numbers[1])::uuid
+			RETURNING label_id, numbers
+		)
+		INSERT INTO label_pieces SELECT label_id, n, number, '' FROM shipments, unnest(numbers) WITH ORDINALITY AS u (number, n)`, rows)
 }
 
 func (w *waybill) voidLabel(b *balance) {

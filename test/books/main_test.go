@@ -4,6 +4,7 @@
 // commands and reads their output.
 //
 // TestWorkload and TestOrdinaryInvoices use carriers' own formats, and check how much review the default rules ask for.
+// TestDamagedInvoices checks what those rules approve.
 package books
 
 import (

@@ -129,6 +129,7 @@ func (w *workload) parcelsOf(f reconcile.Finding) (trackingNumbers []string) {
 		trackingNumbers, cents = append(trackingNumbers, p.TrackingNo), cents+p.DifferenceCents
 		return nil
 	}))
+	trackingNumbers = slices.Compact(slices.Sorted(slices.Values(trackingNumbers))) // A parcel has a row for each cause.
 	require.Len(w.t, trackingNumbers, int(f.Parcels), "the parcels attached to %s on %s", f.Cause, f.InvoiceNo)
 	require.Equal(w.t, f.Difference.Cents, cents, "the sum of the parcels attached to %s on %s", f.Cause, f.InvoiceNo)
 	return trackingNumbers

@@ -3,9 +3,11 @@ package reconcile
 import (
 	"errors"
 	"fmt"
+	"slices"
 
 	"waybill/carrier"
 	"waybill/internal/finance"
+	"waybill/internal/finance/caveat"
 	"waybill/internal/operations/audit"
 	"waybill/internal/platform/command"
 	"waybill/reconcile/invoice"
@@ -25,7 +27,7 @@ func (c *invoicesCommand) Run(p *command.Process, x *exit) error {
 		if err != nil {
 			return err
 		}
-		if printWarnings(p.Stderr, list.Caveats.Warnings()); len(list.Caveats) > 0 {
+		if printWarnings(p.Stderr, list.Warnings()); slices.Contains(list.Caveats.Codes(), caveat.UnallocatedCredits) {
 			fmt.Fprintln(p.Stderr, "  See `waybill reconcile credits list`.")
 		}
 		return finance.WriteInvoices(p.Stdout, list.Items)

@@ -62,11 +62,12 @@ func TestWhichSmallDifferencesAreUnusual(t *testing.T) {
 		name               string
 		same, later, found []string
 	}{
-		{name: "usual shares", same: slices.Concat(numbered("residential %d 2.00", 1, 15), numbered("weight %d 2.00", 21, 26))},
-		{name: "residential", same: numbered("residential %d 2.00", 1, 16), found: []string{"32.00"}},
-		{name: "a new surcharge", same: numbered("unknown %d 0.50", 1, 7), found: []string{"3.50"}},
+		{name: "2% of the quotes", same: slices.Concat(numbered("residential %d 2.00", 1, 3), numbered("weight %d 2.00", 21, 23))},
+		{name: "more than 2%", same: slices.Concat(numbered("residential %d 2.00", 1, 3), numbered("weight %d 2.01", 21, 23)), found: []string{"12.03"}},
+		{name: "four parcels with two causes", same: slices.Concat(numbered("residential %d 2.00", 1, 4), numbered("weight %d 2.50", 1, 4))},
+		{name: "half of the parcels", same: numbered("unknown %d 0.10", 1, 30)},
+		{name: "most parcels", same: numbered("unknown %d 0.10", 1, 31), found: []string{"3.10"}},
 		{name: "rounding", same: numbered("fuel %d 0.01", 1, 60)},
-		{name: "a large share", same: slices.Concat(numbered("residential %d 4.00", 1, 12), numbered("weight %d 4.00", 21, 24)), found: []string{"64.00"}},
 		{name: "a few late corrections", later: numbered("weight %d 2.00", 1, 6)},
 		{name: "many late corrections", later: numbered("weight %d 2.00", 1, 7), found: []string{"14.00"}},
 	} {

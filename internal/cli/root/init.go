@@ -32,6 +32,7 @@ type initCommand struct {
 
 	// secret has no flag, because other users can see a process's arguments.
 	secret string
+	zone   initZone
 
 	// sandboxAnswer is empty until the user has chosen between the sandbox and production.
 	sandboxAnswer string
@@ -106,13 +107,21 @@ func (c *initCommand) install(p *command.Process) error {
 		return fmt.Errorf("creating the tables: %w", err)
 	}
 	fmt.Fprintln(p.Stdout, "The database is ready.")
+	c.chooseZone(p.Stdout)
+	replace := []string{carriersFile, envFile}
 	err = oneshot.WithPool(p, database, func(pool *pgxpool.Pool) error {
+		if unchanged, err := c.isUnchanged(reconcileFile); err == nil && unchanged {
+			replace = append(replace, reconcileFile)
+			if err := c.saveZone(p.Ctx, pool); err != nil {
+				return err
+			}
+		}
 		return c.createFirstKey(p, caller.New(pool, p.Now))
 	})
 	if err != nil {
 		return err
 	}
-	if err := c.writeFiles(p.Stdout, c.configuredFiles(), carriersFile, envFile); err != nil {
+	if err := c.writeFiles(p.Stdout, c.configuredFiles(), replace...); err != nil {
 		return err
 	}
 	c.printNextSteps(p, carriers)

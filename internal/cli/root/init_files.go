@@ -53,6 +53,7 @@ func (c *initCommand) starterFiles() map[string]string {
 func (c *initCommand) configuredFiles() map[string]string {
 	files := c.starterFiles()
 	files[carriersFile] = c.carriersYAML()
+	files[reconcileFile] = strings.Replace(files[reconcileFile], "timezone: UTC", "timezone: "+c.zone.name, 1)
 	files[envFile] = setVariable(files[envFile], "DATABASE_URL", c.DatabaseURL)
 	if name := c.kind().Secret.Name; name != "" {
 		files[envFile] = setVariable(files[envFile], name, c.secret)
@@ -78,6 +79,8 @@ func (c *initCommand) carriersYAML() string {
 		Account   string         `yaml:"account,omitempty"`
 		Currency  string         `yaml:"currency,omitempty"`
 		SecretEnv string         `yaml:"secret_env,omitempty"`
+		TimeZone  string         `yaml:"time_zone,omitempty"`
+		SpendDay  string         `yaml:"spend_limit_day,omitempty"`
 		Options   map[string]any `yaml:"options,omitempty"`
 	}
 	a := c.Account
@@ -88,7 +91,7 @@ func (c *initCommand) carriersYAML() string {
 		Carriers       []account  `yaml:"carriers"`
 	}{a.Kind, c.Sender, []account{{
 		Name: a.Kind, Kind: a.Kind, Sandbox: a.Sandbox, BaseURL: a.BaseURL, Account: a.Number, Currency: strings.ToUpper(a.Currency),
-		SecretEnv: c.kind().Secret.Name, Options: nestOptions(a.Options),
+		SecretEnv: c.kind().Secret.Name, Options: nestOptions(a.Options), TimeZone: c.zone.timeZone, SpendDay: c.zone.spendLimitDay,
 	}}}, yaml.IndentSequence(true))
 	return "# The accounts that Waybill buys labels from. " + exampleFile + " has an entry for each kind of account,\n" +
 		"# and docs/operators/carriers-yaml.md lists every field. Restart the API and the workers after a change.\n\n" + string(content)

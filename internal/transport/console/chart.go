@@ -112,6 +112,9 @@ type causeBar struct {
 	X, Width float64
 }
 
+// Approved returns the part of the cause that is not withheld.
+func (b causeBar) Approved() int64 { return b.Cents - b.Withheld }
+
 func causeBars(causes []reconcile.CauseTotal) (bars []causeBar) {
 	var low, high int64
 	for _, c := range causes {

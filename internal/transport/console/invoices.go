@@ -81,7 +81,7 @@ func (c *Console) listInvoices(r *request) error {
 		totals = append(totals, invoiceTotal{t, t.CreditAppliedCents})
 	}
 	return c.render(r, "invoices", "Invoices", data{
-		"Page": list.Page, "Totals": totals, "Warnings": list.Caveats.Warnings(), "Billers": billers, "Accruals": accruals,
+		"Page": list.Page, "Totals": totals, "Warnings": list.Warnings(), "Billers": billers, "Accruals": accruals,
 	})
 }
 
@@ -119,7 +119,7 @@ func (c *Console) renderInvoice(r *request, refusal error) error {
 	return c.render(r, "invoice", "Invoice "+d.InvoiceNo, data{
 		"I": d.Invoice, "Content": d.Content, "Page": store.Page[store.MarkedLine]{Items: marked, Next: lines.Next},
 		"Payments": d.Payments, "Holds": d.Holds, "Warnings": d.Warnings, "Payment": c.paymentForm(r, d.Invoice, refusal),
-		"R": waiting, "Disputed": disputed, "Causes": causeBars(d.Content.Causes),
+		"R": waiting, "Disputed": disputed, "Causes": causeBars(d.Content.Causes), "AboveQuotes": d.AboveQuotesCents(),
 		"Difference": d.DifferenceCents(), "Quoted": d.QuotedCents(),
 	})
 }

@@ -48,12 +48,13 @@ func (c *Console) previewMonth(r *request) error {
 	if journal.Closed != nil {
 		return r.redirect(root + "/months/" + journal.Month.String())
 	}
+	accounts, accountsErr := c.accrualForm(r)
 	closed, err := c.Books.ClosedMonths(r.Context())
-	if err != nil {
+	if err := cmp.Or(accountsErr, err); err != nil {
 		return err
 	}
 	return c.render(r, "closing", "Preview of "+monthName(journal.Month), data{
-		"J": journal, "Ledgers": byCurrency(journal.Balances), "Seen": journal.Digest(), "First": len(closed) == 0,
+		"J": journal, "Ledgers": byCurrency(journal.Balances), "Seen": journal.Digest(), "First": len(closed) == 0, "BookZones": accounts.Zones,
 		// On its last day for the user, a month may have ended in the carriers' time zones. Books.Close decides.
 		"Closable": journal.Month.LastDay() <= r.today(),
 	})
@@ -125,12 +126,13 @@ func (c *Console) journal(r *request, revision int) (books.Journal, error) {
 func (c *Console) showMonth(r *request) error {
 	journal, journalErr := c.journal(r, 0)
 	closed, err := c.Books.ClosedMonths(r.Context())
-	if err := cmp.Or(journalErr, err); err != nil {
+	accounts, accountsErr := c.accrualForm(r)
+	if err := cmp.Or(journalErr, err, accountsErr); err != nil {
 		return err
 	}
 	return c.render(r, "month", monthName(journal.Month), data{
 		"J": journal, "Ledgers": byCurrency(journal.Balances), "Latest": len(closed) > 0 && closed[0].Month == journal.Month,
-		"TaxRate": books.DefaultTaxRate,
+		"TaxRate": books.DefaultTaxRate, "BookZones": accounts.Zones,
 	})
 }
 

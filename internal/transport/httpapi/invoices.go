@@ -87,9 +87,9 @@ func (a *api) listInvoices(w http.ResponseWriter, r *request) error {
 		Warnings []finance.Warning  `json:"warnings,omitempty"`
 		Next     string             `json:"next_cursor,omitzero"`
 	}{
-		bodies(list.Items, func(i store.Invoice) invoiceBody { return newInvoiceBody(i, list.Caveats.For(i).Warnings()) }),
+		bodies(list.Items, func(i store.Invoice) invoiceBody { return newInvoiceBody(i, list.WarningsFor(i)) }),
 		bodies(list.Totals, func(t store.InvoiceTotal) invoiceTotalBody { return invoiceTotalBody(t) }),
-		list.Caveats.Warnings(),
+		list.Warnings(),
 		list.Next,
 	})
 }
@@ -108,8 +108,8 @@ func (a *api) exportInvoices(w http.ResponseWriter, r *request) error {
 	if err != nil {
 		return financeError(err)
 	}
-	if len(list.Caveats) > 0 {
-		w.Header().Set("Waybill-Warning", finance.UnallocatedCredits)
+	for _, code := range list.Caveats.Codes() {
+		w.Header().Add("Waybill-Warning", code)
 	}
 	return download(w, csvType, "invoices.csv", func() error { return finance.WriteInvoices(w, list.Items) })
 }
@@ -128,10 +128,11 @@ type causeBody struct {
 	RoutineCount int64           `json:"routine_count"`
 	RoutineCents int64           `json:"routine_cents"`
 	FindingID    string          `json:"finding_id,omitzero"`
+	HoldCents    int64           `json:"hold_cents"`
 }
 
 func newCauseBody(c reconcile.CauseTotal) causeBody {
-	return causeBody{c.Cause, report.CauseTitle(c.Cause), c.Count, c.Cents, c.Routine.Count, c.Routine.Cents, c.FindingID}
+	return causeBody{c.Cause, report.CauseTitle(c.Cause), c.Count, c.Cents, c.Routine.Count, c.Routine.Cents, c.FindingID, c.Withheld}
 }
 
 type invoiceDetailBody struct {
@@ -145,6 +146,7 @@ type invoiceDetailBody struct {
 	Payments      []paymentBody     `json:"payments"`
 	QuotedCents   *int64            `json:"quoted_cents,omitzero"`
 	Causes        []causeBody       `json:"causes"`
+	AboveQuotes   int64             `json:"approved_above_quotes_cents"`
 }
 
 // invoice is GET /v1/invoices/{invoice_id}.
@@ -159,7 +161,7 @@ func (a *api) invoice(w http.ResponseWriter, r *request) error {
 		RepeatedLines: d.Content.Repeated.Count, RepeatedCents: d.Content.Repeated.Cents,
 		Files: bodies(d.Content.Files, newInvoiceFileBody), Payments: bodies(d.Payments, newPaymentBody),
 		Holds: bodies(d.Holds.Findings, newFindingBody), HoldCount: len(d.Holds.Findings) + d.Holds.More,
-		QuotedCents: d.QuotedCents(), Causes: bodies(d.Content.Causes, newCauseBody),
+		QuotedCents: d.QuotedCents(), Causes: bodies(d.Content.Causes, newCauseBody), AboveQuotes: d.AboveQuotesCents(),
 	})
 }
 

@@ -64,6 +64,7 @@ func fields(f *reconcile.Finding) []field {
 		{"cause", f.CauseOrKind(), &f.Cause},
 		{"review_group", f.ReviewGroup(), nil},
 		{"parcels", f.Parcels, &f.Parcels},
+		{"parts", f.Parts, &f.Parts},
 		{"key", f.GroupKey, &f.GroupKey},
 		{"state", f.State, &f.State},
 		{"first_seen", Day(f.FirstSeen), Date(&f.FirstSeen)},
@@ -201,6 +202,8 @@ type InvoiceDetail struct {
 	Movements Movements `json:"movements"`
 	// Causes explain the difference from the quoted prices, largest first.
 	Causes []reconcile.CauseTotal `json:"causes,omitempty"`
+	// Refunds is [reconcile.Payable.Refunds].
+	Refunds *reconcile.FixedOffsets `json:"refunds,omitempty"`
 }
 
 // RoutinePrefix precedes the cause in the outcome of a routine difference in reconcile_results.

@@ -1,0 +1,136 @@
+package reconcile
+
+import (
+	"cmp"
+	"slices"
+
+	"waybill/reconcile/invoice"
+)
+
+// findFreightOnOtherInvoices takes the entries of one piece. Only one of them may bill its freight.
+func (s *subject) findFreightOnOtherInvoices(entries []*entry) {
+	first := primaryEntry(entries, s.label.Cost)
+	if first == nil {
+		return
+	}
+	s.prices = append(s.prices, first)
+	original := largest(first.price())
+	for _, e := range filter(entries, func(e *entry) bool { return e != first && e.billsAgain() }) {
+		again, price := sum(e.price()).Cents, sum(first.price()).Cents
+		isWhole := e.key.Currency != first.key.Currency || 2*again >= price || s.decided(aboutLines(BilledTwice, Error, "", e.price()).ID)
+		kind := PossibleDuplicateLine
+		switch {
+		case (!s.labelled || s.label.free()) && e.date < first.date, !s.labelled && int(e.date-first.date) > s.LateBy():
+			continue // It was credited before the rebill, or the carrier has reused the number.
+		case isWhole && s.labelled:
+			kind = BilledTwice
+		case !isWhole && (s.label.Pieces == "" && price+again <= s.label.Cost.Cents || s.mayBeSurcharge(largest(e.price()), original)):
+			continue
+		}
+		s.add(kind, original, e.price()...).renumbered = s.isRenumbered(e.price()[0], first.price())
+	}
+}
+
+func (s *subject) isRenumbered(c *Charge, first []*Charge) bool {
+	return s.labelled && s.label.hasNumber(c.OriginalTrackingNo) &&
+		!slices.ContainsFunc(first, func(o *Charge) bool { return bare(o.TrackingNo) == bare(c.TrackingNo) })
+}
+
+// mayBeSurcharge reports whether a small line is freight only by its kind. A column map can give that kind to every row, and
+// a tolerance for freight says that the carrier prints its corrections so.
+func (s *subject) mayBeSurcharge(c, first *Charge) bool {
+	isMapped := c.LineNo == string(invoice.Freight)
+	return 2*c.Amount.Cents < first.Amount.Cents && (isMapped && !sameName(c, first) || s.tolerates(invoice.Freight, c.Amount.Cents, s.label.Cost))
+}
+
+// excess returns how far the price, without repeats and returns, exceeds the label's cost. ok is false if the two cannot be
+// compared, as while some pieces are unbilled.
+func (s *subject) excess() (cents int64, ok bool) {
+	price := sum(filter(priceOf(s.prices), func(c *Charge) bool { return s.counts(c) && !isReturnToSender(c) }))
+	complete := len(s.prices) == len(s.label.numbers()) || s.hasOneNumber()
+	return price.Cents - s.label.Cost.Cents, complete && !s.label.CostUnknown && price.Currency == s.label.Cost.Currency
+}
+
+// hasOneNumber reports whether all freight has the number of the first piece. Some carriers print it on the line of every piece.
+func (s *subject) hasOneNumber() bool {
+	return len(s.prices) == 1 && s.label.pieceOf(s.prices[0].price()[0]) == bare(s.label.TrackingNo)
+}
+
+// piecesPerNumber returns how many pieces are billed under one number, each of which may have the same charges.
+func (s *subject) piecesPerNumber() int {
+	if s.label.Pieces == "" || !s.hasOneNumber() {
+		return 1
+	}
+	price := s.prices[0].price()
+	lines := count(price, isPaidFreight)
+	withinCost := int(prorate(int64(lines), s.label.Cost.Cents, sum(price).Cents))
+	return max(min(lines, withinCost, len(s.label.numbers())), 1)
+}
+
+func isPaidFreight(c *Charge) bool { return isFreight(c) && c.Amount.Cents > 0 }
+
+// findFreightInPrices finds a parcel's further freight on the invoice that has its price, whatever the name and the amount.
+func (s *subject) findFreightInPrices() {
+	for _, lines := range groupBy(priceOf(s.prices), s.parcelOf) {
+		for more := true; more; {
+			more = s.findFreightIn(filter(lines, s.counts))
+		}
+	}
+}
+
+// findFreightIn finds the freight that best explains the excess of a price, and reports whether there is any.
+func (s *subject) findFreightIn(price []*Charge) bool {
+	freight := filter(price, isPaidFreight)
+	if len(freight) <= s.piecesPerNumber() {
+		return false
+	}
+	excess, known := s.excess()
+	var best []*Charge
+	for _, c := range slices.SortedStableFunc(slices.Values(freight), func(x, y *Charge) int { return cmp.Compare(x.Source.Row, y.Source.Row) }) {
+		first, lines := largest(without(freight, c)), withSurcharges(c, price)
+		fits := 2*c.Amount.Cents >= first.Amount.Cents
+		if known {
+			fits = magnitude(excess-sum(lines).Cents) <= magnitude(excess-sum(best).Cents)
+		}
+		if fits && !s.mayBeSurcharge(c, first) {
+			best = lines
+		}
+	}
+	if best != nil {
+		rest := without(freight, best[0])
+		s.add(PossibleDuplicateLine, largest(rest), best...).renumbered = s.isRenumbered(best[0], rest)
+	}
+	return best != nil
+}
+
+// withSurcharges returns a freight line and the surcharges that are printed below it, if the price has another of their kind.
+func withSurcharges(freight *Charge, price []*Charge) []*Charge {
+	lines := []*Charge{freight}
+	for _, c := range slices.Backward(price) {
+		below := c.Source.Row >= freight.Source.Row && !slices.ContainsFunc(price, func(o *Charge) bool {
+			return isPaidFreight(o) && freight.Source.Row < o.Source.Row && o.Source.Row <= c.Source.Row
+		})
+		if below && !isFreight(c) && slices.ContainsFunc(without(price, lines...), func(o *Charge) bool { return o != c && o.Kind == c.Kind }) {
+			lines = append(lines, c)
+		}
+	}
+	return lines
+}
+
+// keepPartsOfPrice withdraws the suspected repeats without which the price would fall short of the cost by exactly their amount.
+func (s *subject) keepPartsOfPrice(suspected []*repeat) {
+	excess, known := s.excess()
+	suspected = filter(suspected, func(r *repeat) bool { return classOf(r.lines[0].Line) == classPrice })
+	for i, r := range suspected {
+		if excess += sum(r.lines).Cents; excess != 0 || !known {
+			continue
+		}
+		for _, part := range suspected[:i+1] {
+			for _, c := range part.lines {
+				delete(s.repeatOf, c)
+			}
+			part.lines = nil
+		}
+		return
+	}
+}
