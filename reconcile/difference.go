@@ -62,7 +62,7 @@ func (p *posting) itemise() (shares []causeShare) {
 	}
 	// A recalculation, which has negative lines, is one difference.
 	byLine := p.judged && !slices.ContainsFunc(p.lines, func(c *Charge) bool { return c.Amount.Cents < 0 })
-	for _, c := range slices.SortedStableFunc(slices.Values(p.lines), func(x, y *Charge) int { return cmp.Compare(x.Source.Row, y.Source.Row) }) {
+	for _, c := range inPrintedOrder(p.lines) {
 		if byLine && c.Kind != invoice.Fuel {
 			cause = causeOfLine(c)
 		}

@@ -146,7 +146,7 @@ func TestChargesBeforeTheFirstDay(t *testing.T) {
 	for text, want := range map[string]string{
 		"freight 40 | weight 9 | adjustment -3": "46.00 0.00",
 		"freight 40 | freight 40":               "40.00 40.00; possible_duplicate_line I2 40.00",
-		"invoice_level 400 | invoice_level 400": "400.00 400.00; invoice_level_charge I2 400.00",
+		"invoice_level 400 | invoice_level 401": "400.00 401.00; invoice_level_charge I2 401.00",
 	} {
 		v := r.Judge(reconcile.Group{Charges: statement(t, text)})
 		require.Equal(t, want, outcome(v), text)

@@ -491,7 +491,8 @@ func TestJudgeNamesWhoseLabelItIs(t *testing.T) {
 	require.Len(t, v.Findings, 1)
 	require.Empty(t, cmp.Diff(reconcile.Finding{
 		ID: v.Findings[0].ID, Kind: reconcile.PossibleDuplicateLine, Severity: reconcile.Error,
-		Why: reconcile.TwiceOnOneInvoice, Carrier: "sim", Account: "A1", InvoiceNo: "INV1",
+		Advice: `The first charge is "freight" for 8.40 on invoice INV1. Dispute this one, unless both are owed.`,
+		Why:    reconcile.TwiceOnOneInvoice, Carrier: "sim", Account: "A1", InvoiceNo: "INV1",
 		InvoiceDate: day("2026-03-07"), LineNo: "2", TrackingNo: "T1", Reference: "R1", OrderID: 918273,
 		ParcelNo: 1, LabelVersion: 1, LabelID: "L1", IntentID: "I1", CallerID: "fulfilment",
 		IdempotencyKey: "k1", Billed: usd(840), Expected: usd(0), Difference: usd(840), OtherInvoiceNo: "INV1",

@@ -176,10 +176,10 @@ func TestJudgePricesInParts(t *testing.T) {
 			nil,
 			[]reconcile.Charge{part(invoice.Freight, 750, 1), part(invoice.Fuel, 90, 2), part(invoice.Freight, 750, 1, again)},
 			told{
-				lines{"no_label 7.50", "no_label 0.90", "no_label 7.50"},
+				lines{"no_label 7.50", "no_label 0.90", "duplicate 7.50"},
 				lines{
 					"error billed_no_label no_label_has_this_tracking_number 8.40",
-					"error billed_no_label no_label_has_this_tracking_number 7.50",
+					"error possible_duplicate_line charged_on_another_invoice_too 7.50",
 				},
 				nil,
 			},

@@ -1,7 +1,6 @@
 package reconcile
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -136,73 +135,4 @@ func (s *subject) reversedBy(credit *Charge, cents int64, standing []*Charge) []
 		return nil
 	}
 	return exact[max(slices.IndexFunc(exact, func(lines []*Charge) bool { return lines[0].Kind == credit.Kind }), 0)]
-}
-
-// isLevy is true of a charge that is a percentage of others.
-func isLevy(c *Charge) bool { return c.Kind == invoice.Fuel || c.Kind == invoice.Tax }
-
-// leviesFit reports whether each of an entry's lines like c is levied on charges of its own, at the parcel's rate. Equal fuel or
-// tax is then no repeat. Tax on a repeated charge fits, because it is withheld with that charge.
-func (s *subject) leviesFit(c *Charge, e *entry) bool {
-	isTax := c.Kind == invoice.Tax
-	var levies, bases []*Charge
-	for _, o := range filter(s.entries, func(o *entry) bool { return o.key.Currency == e.key.Currency }) {
-		// The tax of all pieces may be printed under one number.
-		own := func(l *Charge) bool { return s.parcelOf(l) == s.parcelOf(c) || isTax && !s.isTaxed(l, o) }
-		found := filter(o.all(), func(l *Charge) bool { return own(l) && sameName(l, c) && s.counts(l) && l.Amount.Cents > 0 })
-		levies = append(levies, found...)
-		bases = append(bases, filter(o.taxable(), func(l *Charge) bool {
-			return len(found) > 0 && own(l) && (l.Amount.Cents > 0 || l.Kind == invoice.Accessorial && o.hasFreight()) &&
-				(isTax || !isLevy(l) && s.counts(l) && classOf(l.Line) <= classCorrection)
-		})...)
-	}
-	onInvoice := func(l *Charge) bool { return l.invoiceKey() == e.key }
-	return slices.ContainsFunc(s.partitions(filter(bases, onInvoice), isTax), func(units [][]*Charge) bool {
-		for _, levy := range filter(levies, onInvoice) {
-			slack := 1 + levy.Amount.Cents/100
-			if !isTax { // The fuel rate changes every week.
-				slack = 1 + levy.Amount.Cents/fuelDrift/2
-			}
-			i := slices.IndexFunc(units, func(unit []*Charge) bool {
-				return magnitude(prorate(sum(levies).Cents, sum(unit).Cents, sum(bases).Cents)-levy.Amount.Cents) <= slack
-			})
-			if i < 0 {
-				return false
-			}
-			units = slices.Delete(units, i, i+1)
-		}
-		return true
-	})
-}
-
-// isTaxed reports whether an entry has tax under the number of a line.
-func (s *subject) isTaxed(c *Charge, e *entry) bool {
-	return slices.ContainsFunc(e.lines[classCustoms], func(o *Charge) bool { return o.Kind == invoice.Tax && s.parcelOf(o) == s.parcelOf(c) })
-}
-
-// partitions lists the ways in which carriers divide an invoice's charges before they add fuel or tax to each part.
-func (s *subject) partitions(lines []*Charge, isTax bool) [][][]*Charge {
-	type key struct {
-		repeat  *repeat
-		parcel  string
-		isPrice bool
-	}
-	var printed [][]*Charge // Each part ends with its fuel, and a correction begins a new one.
-	lines = slices.SortedStableFunc(slices.Values(lines), func(x, y *Charge) int {
-		return cmp.Or(cmp.Compare(x.Source.Row, y.Source.Row), trueFirst(isFreight(x), isFreight(y)), trueFirst(!isLevy(x), !isLevy(y)))
-	})
-	for i, c := range lines {
-		if i == 0 || isLevy(lines[i-1]) || isFreight(c) || !isLevy(c) && (classOf(c.Line) != classPrice || c.Kind == invoice.Unknown) {
-			printed = append(printed, nil)
-		}
-		printed[len(printed)-1] = append(printed[len(printed)-1], c)
-	}
-	all := [][][]*Charge{
-		{lines}, printed,
-		groupBy(lines, func(c *Charge) key { return key{s.repeatOf[c], s.parcelOf(c), classOf(c.Line) == classPrice} }),
-	}
-	if isTax {
-		all = append(all, slices.Collect(slices.Chunk(lines, 1)), groupBy(lines, func(c *Charge) int { return c.Source.Row }))
-	}
-	return all
 }

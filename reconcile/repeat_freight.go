@@ -1,7 +1,6 @@
 package reconcile
 
 import (
-	"cmp"
 	"slices"
 
 	"waybill/reconcile/invoice"
@@ -9,7 +8,7 @@ import (
 
 // findFreightOnOtherInvoices takes the entries of one piece. Only one of them may bill its freight.
 func (s *subject) findFreightOnOtherInvoices(entries []*entry) {
-	first := primaryEntry(entries, s.label.Cost)
+	first := s.firstEntry(entries)
 	if first == nil {
 		return
 	}
@@ -17,7 +16,7 @@ func (s *subject) findFreightOnOtherInvoices(entries []*entry) {
 	original := largest(first.price())
 	for _, e := range filter(entries, func(e *entry) bool { return e != first && e.billsAgain() }) {
 		again, price := sum(e.price()).Cents, sum(first.price()).Cents
-		isWhole := e.key.Currency != first.key.Currency || 2*again >= price || s.decided(aboutLines(BilledTwice, Error, "", e.price()).ID)
+		isWhole := e.key.Currency != first.key.Currency || 2*again >= price || s.decided(billedTwiceID(e))
 		kind := PossibleDuplicateLine
 		switch {
 		case (!s.labelled || s.label.free()) && e.date < first.date, !s.labelled && int(e.date-first.date) > s.LateBy():
@@ -27,8 +26,51 @@ func (s *subject) findFreightOnOtherInvoices(entries []*entry) {
 		case !isWhole && (s.label.Pieces == "" && price+again <= s.label.Cost.Cents || s.mayBeSurcharge(largest(e.price()), original)):
 			continue
 		}
-		s.add(kind, original, e.price()...).renumbered = s.isRenumbered(e.price()[0], first.price())
+		s.add(kind, original, s.repeatedPrice(e, first)...).renumbered = s.isRenumbered(e.price()[0], first.price())
 	}
+}
+
+func billedTwiceID(e *entry) string {
+	return aboutLines(BilledTwice, Error, OnAnotherInvoice, e.price()).ID
+}
+
+// firstEntry is [primaryEntry], unless that only copies lines from an earlier invoice, whose further charges may well be owed.
+func (s *subject) firstEntry(entries []*entry) *entry {
+	primary := primaryEntry(entries, s.label.Cost)
+	for _, e := range entries[:max(slices.Index(entries, primary), 0)] {
+		copied := includes(e.price(), primary.price()) && !includes(primary.price(), filter(e.price(), func(c *Charge) bool { return !isFreight(c) }))
+		if copied && e.reversed == 0 && e.billsAgain() && !creditedInFull(entries)[e] && !s.decided(billedTwiceID(e)) {
+			return e
+		}
+	}
+	return primary
+}
+
+// includes reports whether each of some lines has an equal among all.
+func includes(all, some []*Charge) bool {
+	return !slices.ContainsFunc(some, func(c *Charge) bool {
+		return !slices.ContainsFunc(all, func(o *Charge) bool { return sameName(o, c) && o.Amount == c.Amount })
+	})
+}
+
+// repeatedPrice returns an entry's price without the corrections that are printed like surcharges, and without their fuel.
+func (s *subject) repeatedPrice(e, first *entry) []*Charge {
+	lines, printed := e.price(), inPrintedOrder(e.taxable())
+	fuel := sum(filter(first.price(), isLevy)).Cents
+	base := sum(filter(first.taxable(), func(c *Charge) bool { return !isLevy(c) && classOf(c.Line) <= classCorrection })).Cents
+	for i, c := range printed {
+		known := slices.ContainsFunc(first.price(), func(o *Charge) bool { return sameName(o, c) })
+		if isLevy(c) || isFreight(c) || known || c.Amount.Cents <= 0 || i+1 == len(printed) || !isLevy(printed[i+1]) {
+			continue
+		}
+		if own := printed[i+1]; isNear(own, prorate(fuel, c.Amount.Cents, base)) {
+			lines = without(lines, c, own)
+		}
+	}
+	if id := billedTwiceID(e); s.decided(id) && (lines[0] != e.price()[0] || s.Stored[id] > sum(lines).Cents) {
+		return e.price()
+	}
+	return lines
 }
 
 func (s *subject) isRenumbered(c *Charge, first []*Charge) bool {
@@ -86,11 +128,14 @@ func (s *subject) findFreightIn(price []*Charge) bool {
 	}
 	excess, known := s.excess()
 	var best []*Charge
-	for _, c := range slices.SortedStableFunc(slices.Values(freight), func(x, y *Charge) int { return cmp.Compare(x.Source.Row, y.Source.Row) }) {
+	for _, c := range inPrintedOrder(freight) {
 		first, lines := largest(without(freight, c)), withSurcharges(c, price)
 		fits := 2*c.Amount.Cents >= first.Amount.Cents
 		if known {
 			fits = magnitude(excess-sum(lines).Cents) <= magnitude(excess-sum(best).Cents)
+		}
+		if slices.ContainsFunc(s.prices, func(e *entry) bool { return e.reversed > 0 && e.reversed != sum(lines).Cents }) {
+			fits = known && sum(lines).Cents == excess // The carrier has taken back other freight.
 		}
 		if fits && !s.mayBeSurcharge(c, first) {
 			best = lines

@@ -108,7 +108,13 @@ func (s *specimen) checkRepeats(t *testing.T, findings map[string][]row) {
 	for difference := range strings.Lines(differences(s.repeats, found)) {
 		var lines []string
 		for _, i := range s.invoices {
-			lines = append(lines, fmt.Sprint(i.date, only(i.items, func(it item) bool { return it.tracking != "" && strings.Contains(difference, it.tracking) })))
+			for _, it := range only(i.items, func(it item) bool { return strings.Contains(difference, " "+it.tracking+":") }) {
+				line := i.date.String()
+				for _, c := range it.charges {
+					line += fmt.Sprintf(", %s %s", neutralKinds[c.name.text], decimal(c.cents))
+				}
+				lines = append(lines, line)
+			}
 		}
 		t.Errorf("%s: repeats: %s\n%s", s.describe(), difference, strings.Join(lines, "\n"))
 	}
