@@ -658,6 +658,8 @@ CREATE TABLE public.findings (
     parcels bigint DEFAULT 0 NOT NULL,
     key text DEFAULT ''::text NOT NULL COLLATE pg_catalog."C",
     dormant boolean DEFAULT false NOT NULL,
+    parts jsonb,
+    withheld_from_paid boolean,
     CONSTRAINT findings_cleared CHECK (((state = 'cleared'::text) = (cleared_on IS NOT NULL))),
     CONSTRAINT findings_finding_id_check CHECK ((finding_id ~ '^F-[0-9a-f]{20}$'::text)),
     CONSTRAINT findings_seen CHECK ((first_seen <= last_seen)),
@@ -890,6 +892,7 @@ CREATE TABLE public.invoices (
     preferred boolean DEFAULT false NOT NULL,
     superseded boolean DEFAULT false NOT NULL,
     due_date date,
+    earlier_state text,
     CONSTRAINT invoices_currency_check CHECK ((currency ~ '^[A-Z]{3}$'::text))
 );
 

@@ -114,3 +114,16 @@ func TestGroundEconomyMatchesByEitherNumber(t *testing.T) {
 	}
 	require.Equal(t, postal, read("92"+postal, "").CarrierLabelID) // The Ship API has the prefix apart, in uspsApplicationId.
 }
+
+func TestOnlyTheRowOfAPieceMayLackItsAmount(t *testing.T) {
+	t.Parallel()
+	read := invoicetest.Read(t, fedex.BillingOnline{}, "Bill to Account Number,Invoice Date,Invoice Number,Original Amount Due,"+
+		`Express or Ground Tracking ID,Net Charge Amount,Tracking ID Charge Description,Tracking ID Charge Amount,MPS Package ID
+1,20260307,901,9.00,T1,,,,T2
+1,20260307,901,9.00,T1,,Fuel Surcharge,2.00,T3
+1,20260307,901,9.00,T4,,,,
+`)
+	require.Len(t, read.Lines, 1)
+	require.Zero(t, read.Lines[0].Amount.Cents)
+	require.Len(t, read.Rejects, 2)
+}

@@ -1,6 +1,7 @@
 package usps_test
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -27,4 +28,22 @@ func TestTransactionsRefusesAFile(t *testing.T) {
 func FuzzTransactions(f *testing.F) {
 	testfile.Seed(f, "testdata/*.csv")
 	f.Fuzz(func(t *testing.T, file []byte) { invoicetest.Check(t, usps.Transactions{}, file) })
+}
+
+func TestACombinedTransactionIsBookedOnce(t *testing.T) {
+	t.Parallel()
+	const file = `epsAcctNum,epsTranId,tranAmt,tranDate,tranType,pic,postage,assessmentType
+1,501,15,2026-03-02 05:26:33,PURCHASE,P1,7,MANIFEST AGGREGATED
+1,501,15,2026-03-02 05:26:33,PURCHASE,P2,8,MANIFEST AGGREGATED
+1,502,2.1,2026-03-05 00:39:48,REFUND,P1,2.1,POSTAGEDELTA AGGREGATED
+`
+	var lines []string
+	for _, l := range invoicetest.Read(t, usps.Transactions{}, file).Lines {
+		lines = append(lines, string(l.Kind)+" "+l.Amount.Decimal())
+	}
+	require.Equal(t, []string{"freight 7.00", "freight 8.00", "adjustment -2.10"}, lines)
+
+	rejected := invoicetest.Read(t, usps.Transactions{}, strings.Replace(file, "postage", "other", 1)).Rejects
+	require.Len(t, rejected, 1)
+	require.Contains(t, rejected[0].Advice, "with the column Postage")
 }

@@ -16,7 +16,7 @@ func TestEveryInvoiceFootsOrSaysByHowMuchItDoesNot(t *testing.T) {
 		i := anInvoice(t)
 		require.NoError(t, checkFooting([]*reconcile.Invoice{i}))
 		cells := make(map[string]string)
-		for n, text := range row(invoiceCells(i, summariseInvoice(i, new(reconcile.Payable)))) {
+		for n, text := range row(invoiceCells(i, summariseInvoice(i, new(reconcile.Payable), nil))) {
 			cells[invoiceHeader()[n]] = text
 		}
 		cents := func(column string) int64 {

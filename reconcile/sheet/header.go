@@ -6,7 +6,9 @@ import (
 	"errors"
 	"io"
 	"slices"
+	"strconv"
 	"strings"
+	"unicode"
 
 	"waybill/carrier"
 	"waybill/reconcile/invoice"
@@ -151,10 +153,11 @@ func (h *Header) hasUnread(base string) bool {
 
 // numberedAlike reports whether the numbers in the headings put the names and the amounts of pairs in the same order.
 func (h *Header) numberedAlike(pairs []Pair) bool {
-	compare := func(a, b Col) int {
-		x, y := h.names[a.at-1], h.names[b.at-1]
-		return cmp.Or(cmp.Compare(len(x), len(y)), cmp.Compare(x, y))
+	number := func(c Col) int {
+		n, _ := strconv.Atoi(strings.TrimFunc(h.names[c.at-1], func(r rune) bool { return !unicode.IsDigit(r) })) // The first pair has none.
+		return n
 	}
+	compare := func(a, b Col) int { return cmp.Compare(number(a), number(b)) }
 	byLabel := slices.SortedFunc(slices.Values(pairs), func(a, b Pair) int { return cmp.Or(compare(a.Label, b.Label), compare(a.Amount, b.Amount)) })
 	return slices.IsSortedFunc(byLabel, func(a, b Pair) int { return compare(a.Amount, b.Amount) })
 }

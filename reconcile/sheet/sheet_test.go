@@ -318,3 +318,12 @@ func readAny(file []byte) error {
 	})
 	return err
 }
+
+func TestReorderedPairsAreRefused(t *testing.T) {
+	t.Parallel()
+	for _, names := range []string{"Name,Name,Amount,Amount", "Amount,Name,Amount,Name", "Name,Amount.1,Name.1,Amount"} {
+		h := sheet.NewHeader(strings.Split(names, ","))
+		h.Pairs("Name", "Amount")
+		require.ErrorContains(t, h.Check(), "reordered", names)
+	}
+}

@@ -72,6 +72,8 @@ func TestReleases(t *testing.T) {
 			{"Metadata", testMetadata, "e7ae5a9f"},
 			{"ConnectorDeclaration", testConnectorDeclaration, "e7ae5a9f"},
 			{"WavesAndHolds", testWavesAndHolds, "7c22a901"},
+			{"ReviewAfterUpgrade", testReviewAfterUpgrade, "7c22a901"},
+			{"MisreadFileIsRequested", testMisreadFileIsRequested, "e7ae5a9f"},
 			{"RegulatedGoods", testRegulatedGoods, "7c22a901"},
 			{"SharedAccountsAndDecisionsByCause", testSharedAccountsAndDecisionsByCause, "7c22a901"},
 		} {
@@ -82,6 +84,7 @@ func TestReleases(t *testing.T) {
 		// This is the last release that matches an invoice only with the labels of one account.
 		if commit(released) == "e7ae5a9f" {
 			run("MisfiledInvoices", testMisfiledInvoices)
+			run("OpeningPaymentStaysPaid", testOpeningPaymentStaysPaid)
 		}
 		// This is the last release that knows no declared goods, and lets a payer's number follow an order anywhere.
 		if commit(released) == "e7ae5a9f" {

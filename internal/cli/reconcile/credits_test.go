@@ -197,7 +197,7 @@ func TestLumpCreditCountsOnce(t *testing.T) {
 		require.Equal(t, []string{over}, suggested)
 		require.Contains(t, b.command("invoices").stderr, "too low, because the account sim has 1 unallocated credit")
 		b.run()
-		require.Contains(t, b.reported("report.html"), "The amount to pay may be too low")
+		require.Regexp(t, `The amount to pay may be up to [\d.]+ USD too low`, b.reported("report.html"))
 		preview := b.command("close", "2026-03", "--preview")
 		require.Contains(t, preview.stdout+preview.stderr, "1 credit with 60.00 USD that is not allocated")
 		for range 2 {

@@ -145,10 +145,10 @@ func TestASummaryStoredWithoutItsIncentivesCountsOnce(t *testing.T) {
 				t.Parallel()
 				b := withUPSLabels(t)
 				config, content := b.nightlyConfig(""), upsSummary(rows...)
-				// Reader version 2 ignored the column, as version 3 does under another name.
+				// Reader version 2 ignored the column, as the current one does under another name.
 				b.file("summary.csv", strings.Replace(content, "Incentive Credit", "Other", 1))
 				b.nightly(config, 20)
-				b.exec(`UPDATE invoice_files SET options = replace(options, 'v3 ', 'v2 ')`)
+				b.exec(`UPDATE invoice_files SET options = regexp_replace(options, '^v\d+', 'v2')`)
 				if sameBytes {
 					b.exec(`UPDATE invoice_files SET sha256 = encode(sha256($1), 'hex')`, []byte(content))
 				}

@@ -207,8 +207,8 @@ func TestANumberThatWasChargedTwiceIsOfferedToAPerson(t *testing.T) {
 	b.invoiceFile("march.csv", "INV-1", "16.80",
 		row{tracking: "SIM000077", ref: reference(1), amount: "8.40"}, row{tracking: "SIM000077", amount: "8.40"})
 	require.Equal(t, exitFindings, b.run("--settle").status)
-	require.Equal(t, []string{"error billed_no_label SIM000077 16.80"}, b.exceptions())
-	require.Equal(t, label{n: 1}.intentID(), b.exceptionRows()[0]["intent_id"])
+	require.Equal(t, []string{"error possible_duplicate_line SIM000077 8.40", "error billed_no_label SIM000077 8.40"}, b.exceptions())
+	require.Equal(t, label{n: 1}.intentID(), b.exceptionRows()[1]["intent_id"])
 }
 
 // TestALabelThatTheCarrierShowedOtherwiseIsNotSettledWith: our own evidence says why the label was not taken. An

@@ -431,7 +431,7 @@ func TestAnOldReportCanBeMadeAgain(t *testing.T) {
 	broken := b.invoiceFile("broken.csv", "INV-1", "2.00", fee)
 	require.Equal(t, exitInput, b.run("--as-of=2026-04-01").status)
 	require.NoError(t, os.Remove(broken))
-	whole := b.invoiceFile("whole.csv", "INV-1", "2.00", fee, fee)
+	whole := b.invoiceFile("whole.csv", "INV-1", "2.00", fee, row{kind: "invoice_level", amount: "0.60"}, row{kind: "invoice_level", amount: "0.40"})
 	for _, asOf := range []string{"2026-04-02", "2026-04-03"} {
 		require.Equal(t, exitClean, b.run("--as-of="+asOf).status)
 	}

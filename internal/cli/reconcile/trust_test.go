@@ -118,6 +118,6 @@ func TestAClaimNamesEveryCharge(t *testing.T) {
 	b.bill("I1", "2026-03-09", "freight 1 12.00", "address_correction 1 21.00", "residential 1 3.66")
 	b.nightly(b.nightlyConfig(""), 10)
 	b.decide("dispute", b.findingID("I1"))
-	require.Equal(t, []string{"24.66 residential 3.66; address_correction 21.00"},
+	require.Equal(t, []string{"24.66 Ground 3.66; Ground 21.00"},
 		b.columns(b.must("disputes", "file", "--carrier=sim"), "amount_claimed", "charge_text"))
 }

@@ -146,6 +146,10 @@ func TestInitGivesAWorkingInstallation(t *testing.T) {
 	carriers, err := catalog.Load(settings["WAYBILL_CARRIERS"], func(string) string { return "key" })
 	require.NoError(t, err)
 	require.Equal(t, "Acme's: Tools #1 02134", carriers.DefaultShipFrom.Company+" "+carriers.DefaultShipFrom.PostalCode)
+	require.Equal(t, "America/New_York", carriers.Settings("easypost").SpendTimeZone)
+	books, err := os.ReadFile(filepath.Join(dir, reconcileFile))
+	require.NoError(t, err)
+	require.Contains(t, string(books), "\ntimezone: America/New_York\n")
 
 	doctor := func() string { // Its status depends on whether the test's server flushes commits.
 		var out strings.Builder

@@ -1,0 +1,100 @@
+//go:build compat
+
+package compat
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"waybill/test/testfile"
+)
+
+// reviewedBooks has 20 labels of 12.00 at one account, and a folder for their invoices.
+type reviewedBooks struct {
+	*stack
+	folder, config string
+}
+
+func newReviewedBooks(t *testing.T, released string) reviewedBooks {
+	t.Helper()
+	b := reviewedBooks{stack: newStack(t, released, startSimulator(t, simKind).carriersFile), folder: t.TempDir()}
+	_, insert, _ := strings.Cut(sharedAccountLabels, "), intents AS")
+	b.query(`WITH purchases (n, entry, account, tracking, cost) AS (SELECT n, 'usps', '1', 'T' || n, 1200 FROM generate_series(1, 20) AS n), intents AS` + insert)
+	b.config = testfile.Temp(t, "reconcile.yaml", fmt.Sprintf("{out: %s, sources: [{folder: %s}]}", t.TempDir(), b.folder))
+	return b
+}
+
+// bill writes an invoice. Each line has a kind, a tracking number and an amount.
+func (b reviewedBooks) bill(number, date, total string, lines ...string) {
+	rows := []string{"invoice_no,invoice_date,carrier,account,currency,line_no,kind,tracking_no,amount,invoice_total"}
+	for n, line := range lines {
+		rows = append(rows, fmt.Sprintf("%s,%s,usps,1,USD,%d,%s,%s", number, date, n+1, line, total))
+	}
+	require.NoError(b.t, os.WriteFile(filepath.Join(b.folder, number+".csv"), []byte(strings.Join(rows, "\n")+"\n"), 0o600))
+}
+
+func (b reviewedBooks) night(status int) string {
+	b.t.Helper()
+	return b.run(status, "reconcile", "nightly", "--config", b.config, "--as-of=2026-03-15")
+}
+
+// testOpeningPaymentStaysPaid upgrades an invoice that was marked as paid while 4.00 of it was withheld.
+func testOpeningPaymentStaysPaid(t *testing.T, released string) {
+	const opening = "payments opening --carrier=usps --through=2026-03-31 --why=paid --actor=ann"
+	b := newReviewedBooks(t, released)
+	b.bill("I1", "2026-03-07", "16.00", "freight,T1,16.00")
+	b.night(1)
+	b.finance(opening)
+	b.switchTo(current)
+	require.Contains(t, b.night(1), " 0.00 to pay, 4.00 withheld")
+	b.finance("findings ack --actor=ann --why=right " + b.query(`SELECT finding_id FROM findings WHERE kind = 'over_billed'`)[0])
+	require.Contains(t, b.night(1), "may be up to 4.00 USD too high")
+	b.finance(opening)
+	require.Contains(t, b.night(0), " 0.00 to pay, 0.00 withheld")
+}
+
+// testReviewAfterUpgrade requires that a paid invoice shows its repeats, but is not judged by the new limit, and that a decision
+// about a repeat stays.
+func testReviewAfterUpgrade(t *testing.T, released string) {
+	b := newReviewedBooks(t, released)
+	for i, number := range []string{"PAID", "OPEN"} {
+		var lines []string
+		for n := range 10 {
+			lines = append(lines, fmt.Sprintf("freight,T%d,12.00", 10*i+n+1))
+		}
+		for n, kind := range []string{"weight", "area", "residential", "address_correction", "adjustment"} {
+			lines = append(lines, fmt.Sprintf("%s,T%d,1.00", kind, 10*i+n+1))
+		}
+		b.bill(number, "2026-03-07", "125.00", lines...)
+	}
+	b.bill("AGAIN", "2026-03-14", "49.00", "weight,T1,1.00", "address_correction,T9,24.00", "address_correction,T9,24.00")
+	b.night(1)
+	b.finance("findings dispute --actor=ann --why=twice "+b.query(`SELECT finding_id FROM findings`)[0],
+		"payments record PAID --amount=125.00 --date=2026-03-14 --reference=A --actor=ann",
+		"payments record AGAIN --amount=49.00 --date=2026-03-14 --reference=B --actor=ann")
+	b.switchTo(current)
+	b.night(1)
+	require.ElementsMatch(t, []string{"AGAIN late_adjustment disputed 4800", "AGAIN possible_duplicate_line new 100", "OPEN small_differences new 500"},
+		b.query(`SELECT concat_ws(' ', invoice_no, kind, state, hold_cents) FROM findings`))
+}
+
+// testMisreadFileIsRequested upgrades a USPS export whose transaction was booked once for each parcel.
+func testMisreadFileIsRequested(t *testing.T, released string) {
+	b := newReviewedBooks(t, released)
+	path := filepath.Join(b.folder, "eps.csv")
+	export := []byte("EPS Account #,EPS Transaction ID,Transaction Amount,Transaction Date,Transaction Type,PIC,Postage\n" +
+		"1,501,24.00,2026-03-02,PURCHASE,T1,12.00\n1,501,24.00,2026-03-02,PURCHASE,T2,12.00\n")
+	require.NoError(t, os.WriteFile(path, export, 0o600))
+	b.night(1)
+	require.NoError(t, os.Remove(path))
+	b.switchTo(current)
+	require.Contains(t, b.night(3), "Import eps.csv again")
+	require.NoError(t, os.WriteFile(path, export, 0o600))
+	b.night(0)
+	require.Equal(t, []string{"2400"}, b.query(`SELECT cents::text FROM invoice_totals`))
+}
