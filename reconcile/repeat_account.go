@@ -21,7 +21,9 @@ func repeatsOfAccount(lines []*Charge) (repeats []*repeat) {
 		entries[e.key] = e
 	}
 	candidates := filter(lines, func(c *Charge) bool { return isAccountCharge(c, entries[c.invoiceKey()]) })
-	slices.SortStableFunc(candidates, func(x, y *Charge) int { return cmp.Compare(x.InvoiceDate, y.InvoiceDate) })
+	slices.SortStableFunc(candidates, func(x, y *Charge) int {
+		return cmp.Or(cmp.Compare(x.InvoiceDate, y.InvoiceDate), cmp.Compare(len(x.LineNo), len(y.LineNo))) // Line 9 precedes line 10.
+	})
 	for _, equal := range groupBy(candidates, func(c *Charge) key {
 		return key{c.Kind, strings.ToLower(c.Text), c.Reference, c.Amount.Currency, magnitude(c.Amount.Cents)}
 	}) {

@@ -47,6 +47,9 @@ func generate(rng *rand.Rand) *world {
 		}
 	}
 	slices.SortStableFunc(g.invoices, func(a, b *bill) int { return cmp.Compare(a.date, b.date) })
+	// One invoice arrives on the last day, when its month is closed.
+	february := only(g.invoices, func(b *bill) bool { return b.date <= months[1].end && !b.account.prepaid && !b.wrong })
+	february[len(february)-1].arrives = lastDay
 	for _, b := range g.balances {
 		slices.SortStableFunc(b.lines, func(a, b *line) int { return cmp.Compare(a.invoice.date, b.invoice.date) })
 	}

@@ -94,7 +94,7 @@ var rules = []rule{
 	},
 	{
 		packages: "internal/finance",
-		allow:    "carrier outbox internal/operations/accountid reconcile reconcile/ingest reconcile/evaluate reconcile/invoice reconcile/report reconcile/sheet reconcile/store reconcile/workbook internal/operations/audit internal/finance/ledger internal/platform/columns internal/platform/spreadsheet",
+		allow:    "carrier outbox internal/finance/caveat internal/operations/accountid reconcile reconcile/ingest reconcile/evaluate reconcile/invoice reconcile/report reconcile/sheet reconcile/store reconcile/workbook internal/operations/audit internal/finance/ledger internal/platform/columns internal/platform/spreadsheet",
 		deny:     "net/http",
 		why:      "payments and months build on reconciliation, and serve every transport",
 	},
@@ -102,6 +102,12 @@ var rules = []rule{
 		packages: "internal/operations/archive/archiver",
 		allow:    "document internal/operations/archive internal/operations/audit internal/operations/lineage internal/platform/...",
 		why:      "the archiver moves rows, and knows neither how they were made nor who reads them",
+	},
+	{
+		packages: "internal/finance/caveat",
+		allow:    "carrier reconcile reconcile/invoice",
+		deny:     database,
+		why:      "reports and the books share one pure rule for warnings",
 	},
 	{
 		packages: "internal/finance/ledger",

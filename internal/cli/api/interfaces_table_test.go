@@ -36,6 +36,10 @@ var financeOperations = []operation{
 		command: `reconcile run --carrier ground --as-of <today> --out <dir>/report --allow-empty`,
 	},
 	{
+		name: "run the night", says: `(?s)needs review.* 3\.00 to pay, 10\.00 withheld.*may be up to 10.00 USD too low, because the account ground has`,
+		command: `reconcile nightly --config <dir>/reconcile.yaml --as-of <today>`,
+	},
+	{
 		name: "list invoices", says: `may be up to 10.00 USD too low, because the account ground has`,
 		command: `reconcile invoices --carrier ground --open`,
 		api:     `GET /invoices?carrier=ground&open=true`,

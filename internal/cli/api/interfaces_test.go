@@ -98,6 +98,7 @@ func (s *site) withOrders(boughtAt string) *site {
 		INSERT INTO carrier_accounts (carrier) VALUES ('sim') ON CONFLICT DO NOTHING`)
 	require.NoError(s.t, err)
 	s.write("march.csv", marchInvoices)
+	s.write("reconcile.yaml", "{out: nights, sources: [{folder: ., match: none}]}")
 	s.write("twice.csv", doubleCharge)
 	s.write("payments.csv", "invoice_no,amount,date,reference\nI1,5.00,2026-03-21,T2\n")
 	return s

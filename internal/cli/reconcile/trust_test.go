@@ -2,6 +2,7 @@ package reconcile
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -120,4 +121,15 @@ func TestAClaimNamesEveryCharge(t *testing.T) {
 	b.decide("dispute", b.findingID("I1"))
 	require.Equal(t, []string{"24.66 Ground 3.66; Ground 21.00"},
 		b.columns(b.must("disputes", "file", "--carrier=sim"), "amount_claimed", "charge_text"))
+}
+
+func TestALabelBilledInAnotherCurrencyIsAccruedEverywhere(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.buy(label{n: 1, cents: 20_00})
+	b.buy(label{n: 2, cents: 6_00})
+	b.file("I1.csv", strings.ReplaceAll(printInvoiceFile("I1", "2026-03-09", "27.00", row{tracking: tracking(1), amount: "27.00"}), "USD", "CAD"))
+	require.Contains(t, b.nightly(b.nightlyConfig(""), 31).stdout, "26.00 accrued")
+	require.Equal(t, []string{"26.00"}, b.columns(b.reported("2026-03-31/sim/accruals.csv"), "accrual"))
+	require.EqualValues(t, -26_00, b.marchLedger()["accrued"])
 }

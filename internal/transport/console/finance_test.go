@@ -163,7 +163,7 @@ func TestInvoicePage(t *testing.T) {
 	t.Parallel()
 	v := clerk(t)
 	lines := []line{{"freight", "TRACK1", 1645}}
-	for range 51 {
+	for n := range int64(51) {
 		lines = append(lines, fee(100))
 	}
 	path := v.bill("A1", today()-1, "USD", lines...)
@@ -172,7 +172,7 @@ func TestInvoicePage(t *testing.T) {
 	v.does(path, "amount", "5.00", "reference", "BANK-1")
 	page := v.sees(path, "Total 67.45 USD", "or a credit 10.00 USD Approved 57.45 USD", "From other invoices of this account 2.00 USD",
 		"Less paid 5.00 USD To pay 50.45 USD", "Quoted 6.45 USD Billed 67.45 USD Difference 61.00 USD",
-		"Account fee 51 – 51.00 USD Higher base rate 1 – 10.00 USD",
+		"Account fee 51 51.00 USD 0.00 USD 51.00 USD Higher base rate 1 0.00 USD 10.00 USD 10.00 USD",
 		"Source file A1.csv", "1 10.00 USD Decide", "BANK-1", markup)
 	require.Equal(t, "50.45", page.input(t, "amount"))
 	require.NotContains(t, page.text(), "EUR", "that finding holds the invoice in euros")

@@ -48,10 +48,23 @@ func TestSmallDifferences(t *testing.T) {
 		v.bought(fmt.Sprint(n), tracking)
 		lines = append(lines, line{"freight", tracking, 645}, line{"accessorial", tracking, 50})
 	}
-	page := v.sees(v.bill("A1", today(), "USD", lines...), "Surcharge: "+markup+" 6 Reviewed as one finding 3.00 USD")
+	page := v.sees(v.bill("A1", today(), "USD", lines...), "Surcharge: "+markup+" 6 0.00 USD 3.00 USD 3.00 USD reviewed together 3.00 USD")
 	require.NotContains(t, page.body, markup)
 	finding := v.decide(reconcile.SmallDifferences, store.Dispute)
 	v.sees(finding, "Parcels 6", "TRACK2 Surcharge: "+markup+" 6.45 USD 0.50 USD")
 	require.Contains(t, v.sees("/disputes").body, finding+"/parcels.csv")
 	require.Equal(t, 6, strings.Count(v.get(finding+"/parcels.csv").body, ",6.45,0.50,0.00,USD\n"))
+}
+
+func TestEachCauseHasTheSumOfItsOwnLines(t *testing.T) {
+	t.Parallel()
+	v := clerk(t)
+	v.bought("2", "TRACK2")
+	path := v.bill("A1", today(), "USD", line{"freight", "TRACK1", 645}, line{"address_correction", "TRACK1", 2100},
+		line{"residential", "TRACK1", 366}, line{"freight", "TRACK2", 645}, line{"residential", "TRACK2", 366})
+	v.sees(path, "without review: 3.66 USD", "24.66 USD withheld for 2 charges",
+		"Address correction 1 0.00 USD 21.00 USD 21.00 USD Residential address 2 3.66 USD 3.66 USD 7.32 USD")
+	v.sees(v.decide(reconcile.Adjustment, store.Acknowledge), ": 3.66 USD", ": 21.00 USD")
+	v.sees(path, "Address correction 1 21.00 USD 0.00 USD 21.00 USD Residential address 2 7.32 USD 0.00 USD 7.32 USD")
+	require.NotContains(t, v.sees("/months/preview?month=2026-03", "The month ends at midnight in UTC for sim.").text(), "Days begin")
 }
