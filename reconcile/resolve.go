@@ -231,9 +231,9 @@ func (r Resolver) choose(versions []*Version, out *Resolution) {
 		chosen.Contested = true
 		f := out.add(InvoiceChanged, Error, OtherContent, v)
 		f.Expected = carrier.Money{Cents: chosen.Lines.Cents, Currency: v.Currency}
-		if max(v.Date-chosen.Date, chosen.Date-v.Date) > suspiciousDays {
-			f.Advice = "The invoice of " + chosen.Date.String() + " has the same number, and still counts. If this file is a different invoice, " +
-				"do not accept it as a version. Withdraw the file, change the number in it to " + v.InvoiceNo + "-" + v.Date.String()[:4] +
+		if v.Date != chosen.Date {
+			f.Advice = "The invoice of " + chosen.Date.String() + " has the same number, and counts for now. If this file replaces it, accept this finding. " +
+				"If they are different invoices, withdraw this file, change the number in it to " + v.InvoiceNo + "-" + v.Date.String()[:4] +
 				" with a text editor, and import it again."
 		}
 	}

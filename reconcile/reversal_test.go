@@ -77,7 +77,7 @@ func TestACreditTakesBackNoLaterCharge(t *testing.T) {
 		"RefundedForService": {
 			live,
 			[]reconcile.Charge{charge(march7), charge(credit, late, back), charge(after)},
-			[]string{"billed_twice INV4 8.40", "credit_unexpected INV3 -8.40"},
+			[]string{"possible_duplicate_line INV4 8.40", "credit_unexpected INV3 -8.40"},
 		},
 		"CorrectedToNothingAndBilledAnew": {
 			live,

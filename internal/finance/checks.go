@@ -128,7 +128,7 @@ func (c *closing) checkOpenFindings(ctx context.Context) ([]Warning, error) {
 	})
 	problem := counted(n, "finding still needs review.", "findings still need review.")
 	if len(withheld) > 0 {
-		problem += fmt.Sprintf(" The amount withheld today is %s.", strings.Join(withheld, " and "))
+		problem += fmt.Sprintf(" The undecided amount is %s.", strings.Join(withheld, " and "))
 	}
 	return warnIf(n > 0, Warning{
 		"open_findings", problem,

@@ -55,6 +55,9 @@ func (s *Session) caveatFacts(ctx context.Context, r Request, o Outcome) (facts 
 	if s.mode != Isolated {
 		facts, err = s.CaveatFacts(ctx, r.Carrier)
 	}
+	if o.LookBack {
+		facts.Opening = nil // Their payments may be dated after that day.
+	}
 	if s.mode != Keep || o.LookBack {
 		facts.Credits = slices.Collect(maps.Values(o.unallocated))
 	}

@@ -85,20 +85,23 @@ func (e *evaluation) resolve(ctx context.Context) (err error) {
 	return err
 }
 
-// reusedQuery lists the copies whose invoice number a carrier has used on dates far apart, and whether each has the date of the
-// invoice that was paid. Without a payment, that is the earliest date.
+// reusedQuery lists the copies whose invoice number occurs with several dates, and whether each has the date of the invoice that
+// was paid. Without a payment, the earliest date counts if the dates are too far apart for a correction.
 const reusedQuery = `
-	SELECT invoice_id, invoice_date = first_value(invoice_date) OVER (PARTITION BY ids ORDER BY abs(invoice_date - paid_on), invoice_date)
+	SELECT invoice_id, invoice_date = first_value(invoice_date) OVER (
+		PARTITION BY ids ORDER BY coalesce(stated_cents, cents) <> paid, invoice_date > paid_on, CASE WHEN paid <> 0 THEN invoice_id END, invoice_date)
 	FROM (
-		SELECT carrier, reconcile_key(account) AS account, reconcile_key(invoice_no) AS number, array_agg(invoice_id) AS ids
+		SELECT carrier, reconcile_key(account) AS account, reconcile_key(invoice_no) AS number, array_agg(invoice_id) AS ids,
+			max(invoice_date) - min(invoice_date) AS days
 		FROM invoices WHERE carrier = ANY (@billers) AND NOT superseded AND origin = ''
-		GROUP BY 1, 2, 3, currency HAVING max(invoice_date) - min(invoice_date) > 90
+		GROUP BY 1, 2, 3, currency HAVING max(invoice_date) > min(invoice_date)
 	) AS r
 	JOIN invoices ON invoice_id = ANY (ids)
 	CROSS JOIN LATERAL (
-		SELECT min(paid_on) AS paid_on FROM invoice_payments p
+		SELECT min(paid_on) AS paid_on, sum(p.cents) AS paid FROM invoice_payments p
 		WHERE (p.carrier, reconcile_key(p.invoice_no), reconcile_key(p.account)) = (r.carrier, r.number, r.account)
-	) AS p`
+	) AS p
+	WHERE paid <> 0 OR days > 90`
 
 // preferPaid keeps an invoice in force when another with its number arrives.
 func (e *evaluation) preferPaid(ctx context.Context) error {

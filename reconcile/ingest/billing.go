@@ -12,7 +12,11 @@ import (
 )
 
 // Filing says that invoices in a format, for an account number, are stored under an entry.
-type Filing struct{ Entry, Format, Account string }
+type Filing struct {
+	Entry, Format, Account string
+	// Settled is true if the file that is being read has a payment or a dispute there, and so must not move.
+	Settled bool
+}
 
 // company returns the kind of adapter whose company sends invoices in the filing's format. It is empty for a neutral file.
 func (f Filing) company() string {

@@ -69,7 +69,7 @@ func (o Options) choose(company, account string, builtIn bool) Entry {
 	// The invoices of one billing account stay together, so that its credits and payments offset each other.
 	for _, f := range o.Filings {
 		at := slices.IndexFunc(o.Entries, func(e Entry) bool { return e.Name == f.Entry })
-		misfiled := at >= 0 && len(o.Entries[at].Accounts) > 0 && !o.Entries[at].owns(account)
+		misfiled := !f.Settled && at >= 0 && len(o.Entries[at].Accounts) > 0 && !o.Entries[at].owns(account)
 		sameAccount := account == "" || reconcile.SameAccount(f.Account, account) && !misfiled
 		if sameAccount && cmp.Or(f.company(), f.Entry) == company && !slices.Contains(o.Skipped, f.Entry) {
 			return Entry{Name: f.Entry, Accounts: []string{f.Account}}

@@ -74,6 +74,9 @@ func (n Night) withSession(ctx context.Context, do func(*evaluate.Session) error
 
 // reconcile has one session open at a time, because a small server has few connections to spare.
 func (n Night) reconcile(ctx context.Context, s *Summary) error {
+	if n.Config.since > n.AsOf+366 {
+		return fmt.Errorf("since is %s, which is more than a year ahead and would approve every unknown parcel: correct it in reconcile.yaml", n.Config.since)
+	}
 	var entries []ingest.Entry
 	err := n.withSession(ctx, func(session *evaluate.Session) error {
 		history, err := session.Names(ctx)

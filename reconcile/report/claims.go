@@ -126,10 +126,17 @@ func (c *claims) cells(f reconcile.Finding) []cell {
 	return []cell{
 		textCell(f.ID), textCell(f.TrackingNo), textCell(f.InvoiceNo), dateCell(f.InvoiceDate),
 		textCell(printedLineNo(f)), billedIn(f, f.Held()), textCell(f.Billed.Currency),
-		textCell(cmp.Or(guideTo(f.Kind).claim, "We dispute this charge: "+strings.ToLower(Title(f.Kind)))), textCell(evidence(f, voided) + amountNote(f)), textCell(voided),
+		textCell(claimReason(f)), textCell(evidence(f, voided) + amountNote(f)), textCell(voided),
 		textCell(f.OtherInvoiceNo), moneyCell(f.Billed), moneyCell(f.Expected), textCell(chargeText(f)),
 		textCell(f.Reference), dateCell(f.DisputeBy), textCell(string(f.State)), billedIn(f, f.Tax), billedIn(f, f.Credited),
 	}
+}
+
+func claimReason(f reconcile.Finding) string {
+	if f.Kind == reconcile.PossibleDuplicateLine && f.TrackingNo == "" {
+		return "Charged more than once"
+	}
+	return cmp.Or(guideTo(f.Kind).claim, "We dispute this charge: "+strings.ToLower(Title(f.Kind)))
 }
 
 // chargeText names every charge that a claim includes.
@@ -175,7 +182,7 @@ func evidence(f reconcile.Finding, voided string) string {
 	case f.Kind == reconcile.DisputedCharge:
 		return f.Advice
 	case f.Kind == reconcile.PossibleDuplicateLine && f.TrackingNo == "" && f.OtherInvoiceNo != "":
-		return "The same charge is already on invoice " + f.OtherInvoiceNo
+		return "An earlier line of invoice " + f.OtherInvoiceNo + " has the same charge"
 	case f.Kind == reconcile.PossibleDuplicateLine && f.OtherInvoiceNo == "", f.OtherInvoiceNo != "" && f.OtherInvoiceNo == f.InvoiceNo:
 		return "This invoice charges the same shipment more than once"
 	case f.OtherInvoiceNo != "":

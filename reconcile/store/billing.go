@@ -55,7 +55,10 @@ func (s *Store) Partners(ctx context.Context, name string) (p Partners, err erro
 // come before all others, so that reading a file again does not move it away from its payments and decisions.
 func (s *Store) WithFilings(ctx context.Context, o ingest.Options, sha256 string) (_ ingest.Options, err error) {
 	rows, _ := s.db.Query(ctx, `
-		SELECT i.carrier, coalesce(f.format, ''), i.account
+		SELECT i.carrier, coalesce(f.format, ''), i.account, bool_or($1 <> '' AND f.sha256 = $1 AND (
+			(SELECT sum(cents) <> 0 FROM invoice_payments p WHERE (p.carrier, reconcile_key(p.invoice_no)) = (i.carrier, reconcile_key(i.invoice_no)))
+			OR EXISTS (SELECT FROM findings d WHERE (d.carrier, d.invoice_no, d.state) = (i.carrier, i.invoice_no, 'disputed'))
+		)) IS TRUE
 		FROM invoices i LEFT JOIN invoice_files f USING (file_id)
 		WHERE NOT i.superseded AND coalesce(f.sha256, '') NOT IN `+record.Withdrawn+`
 		GROUP BY 1, 2, 3

@@ -158,6 +158,9 @@ func (f File) auditDetail() string {
 	return fmt.Sprintf("%s; SHA-256 %.12s", detail, f.SHA256)
 }
 
+// readsAlike is true of a stored reading of reader version 3 that version 4, with the options $3, would only repeat.
+const readsAlike = `regexp_replace(options, '^v3 ', 'v4 ') = $3 AND rejected = 0 AND format NOT IN ('', 'usps-eps', 'easypost-payments')`
+
 // supersede retires earlier readings of the file, unless they used the same options.
 func (w *writer) supersede(ctx context.Context) error {
 	if _, err := w.tx.Exec(ctx, `SELECT pg_advisory_xact_lock(hashtextextended('waybill ingest ' || $1, 0))`, w.file.SHA256); err != nil {
@@ -165,7 +168,7 @@ func (w *writer) supersede(ctx context.Context) error {
 	}
 	var known File
 	err := w.tx.QueryRow(ctx, `
-		SELECT coalesce(bool_and(options = $3), false), coalesce(jsonb_agg(reading) -> 0, '{}'), jsonb_object_agg(carrier, file_id),
+		SELECT coalesce(bool_and(options = $3 OR `+readsAlike+`), false), coalesce(jsonb_agg(reading) -> 0, '{}'), jsonb_object_agg(carrier, file_id),
 			array_agg(file_id), coalesce(sum(lines), 0)::bigint
 		FROM invoice_files
 		WHERE sha256 = $1 AND NOT superseded AND ($2 = '' OR carrier IN ($2, $4))`,

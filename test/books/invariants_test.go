@@ -1,6 +1,8 @@
 package books
 
 import (
+	"slices"
+
 	"github.com/stretchr/testify/require"
 
 	"waybill/test/testdb"
@@ -108,9 +110,25 @@ func (p *play) checkCredits(t *truth) {
 		}
 	}
 	for _, r := range p.list("credits", "list", "--all") {
+		if p.isRestOfALabelsCredit(t, r) {
+			continue
+		}
 		for _, column := range []string{"amount", "allocated", "rebate", "unallocated"} {
 			got.add(r.cents(column), r.key("carrier", "account", "currency", "date"), column)
 		}
 	}
 	p.requireAmounts(want, got, "`credits list`")
+}
+
+// isRestOfALabelsCredit reports whether a listed credit names a label. Such a credit may offer only what its label has not used.
+func (p *play) isRestOfALabelsCredit(t *truth, r row) bool {
+	numbers := testdb.Column[string](p.t, p.pool, `SELECT tracking_no FROM invoice_credits WHERE credit_id = $1`, r["credit_id"])
+	credits := only(t.lines, func(l *line) bool {
+		return l.balance.label != nil && l.net < 0 && slices.Contains(numbers, l.tracking()) && l.invoice.date.String() == r["date"]
+	})
+	for _, c := range credits {
+		require.Positive(p.t, r.cents("unallocated"), "%s: %v", p.today, r)
+		require.LessOrEqual(p.t, r.cents("unallocated"), p.unallocated(c, t), "%s: %v", p.today, r)
+	}
+	return len(credits) > 0
 }

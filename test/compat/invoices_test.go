@@ -58,7 +58,13 @@ func testInvoiceVersionsSurvive(t *testing.T, released string) {
 	conflict()
 	night(3, "ups", "ups-correction.csv")
 	night(1, "easypost", "easypost-good.csv")
-	require.Equal(t, before, list(), "after the files are read again")
+	// Invoice 0007002 bills three parcels of 0007001 again, which earlier releases did not call repeats.
+	others := func(findings string) []string {
+		return slices.DeleteFunc(strings.Split(findings, "\n"), func(f string) bool { return strings.Contains(f, "\t0007002\tAC") })
+	}
+	require.Equal(t, others(before), others(list()), "after the files are read again")
+	require.Equal(t, []string{"possible_duplicate_line 3 122905"}, s.query(`
+		SELECT concat_ws(' ', kind, count(*), sum(hold_cents)) FROM findings WHERE invoice_no = '0007002' AND state <> 'cleared' GROUP BY kind`))
 }
 
 func testInvoicesAndDecisionsSurvive(t *testing.T, released string) {

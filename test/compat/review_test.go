@@ -31,9 +31,9 @@ func newReviewedBooks(t *testing.T, released string) reviewedBooks {
 
 // bill writes an invoice. Each line has a kind, a tracking number and an amount.
 func (b reviewedBooks) bill(number, date, total string, lines ...string) {
-	rows := []string{"invoice_no,invoice_date,carrier,account,currency,line_no,kind,tracking_no,amount,invoice_total"}
+	rows := []string{"invoice_no,invoice_date,carrier,account,currency,line_no,kind,tracking_no,amount,invoice_total,due_date"}
 	for n, line := range lines {
-		rows = append(rows, fmt.Sprintf("%s,%s,usps,1,USD,%d,%s,%s", number, date, n+1, line, total))
+		rows = append(rows, fmt.Sprintf("%s,%s,usps,1,USD,%d,%s,%s,%[2]s", number, date, n+1, line, total))
 	}
 	require.NoError(b.t, os.WriteFile(filepath.Join(b.folder, number+".csv"), []byte(strings.Join(rows, "\n")+"\n"), 0o600))
 }

@@ -89,7 +89,7 @@ func (s *site) command(line string) (ok bool, told string) {
 	}
 	var out terminal
 	status := run(s.t.Context(), args, s.getenv, &out, &out)
-	return status == 0 || status == 1 && args[0] == "run", out.String() // A run that has findings exits with 1.
+	return status == 0 || status == 1 && (args[0] == "run" || args[0] == "nightly"), out.String() // A run that has findings exits with 1.
 }
 
 // api takes "METHOD PATH BODY".

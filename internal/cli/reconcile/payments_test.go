@@ -152,5 +152,5 @@ func TestOpeningInvoiceNeverBecomesPayable(t *testing.T) {
 func TestChecklistGivesTheWithheldAmount(t *testing.T) {
 	t.Parallel()
 	got := withHold(t).command("close", "2026-03", "--preview")
-	require.Contains(t, got.stdout+got.stderr, "1 finding still needs review. The amount withheld today is 40.00 USD.")
+	require.Contains(t, got.stdout+got.stderr, "1 finding still needs review. The undecided amount is 40.00 USD.")
 }

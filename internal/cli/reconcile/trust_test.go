@@ -104,12 +104,12 @@ func TestAReusedInvoiceNumberLeavesThePaidInvoiceInForce(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	config := b.nightlyConfig("")
-	b.bill("0001", "2025-03-09", "invoice_level - 200.00")
+	b.bill("0001", "2026-02-09", "invoice_level - 200.00")
 	b.nightly(config, 9)
-	b.must("payments", "record", "0001", "--amount=200.00", "--date=2025-03-20", "--reference=T1")
+	b.must("payments", "record", "0001", "--amount=200.00", "--date=2026-02-20", "--reference=T1")
 	b.file("new.csv", printInvoiceFile("0001", "2026-03-09", "90.00", row{kind: "invoice_level", amount: "90.00"}))
 	require.Contains(t, b.nightly(config, 10).stdout, "change the number in it to 0001-2026")
-	require.Equal(t, []string{"2025-03-09 0.00"}, b.columns(b.must("invoices"), "invoice_date", "to_pay"))
+	require.Equal(t, []string{"2026-02-09 0.00"}, b.columns(b.must("invoices"), "invoice_date", "to_pay"))
 }
 
 func TestAClaimNamesEveryCharge(t *testing.T) {
@@ -132,4 +132,11 @@ func TestALabelBilledInAnotherCurrencyIsAccruedEverywhere(t *testing.T) {
 	require.Contains(t, b.nightly(b.nightlyConfig(""), 31).stdout, "26.00 accrued")
 	require.Equal(t, []string{"26.00"}, b.columns(b.reported("2026-03-31/sim/accruals.csv"), "accrual"))
 	require.EqualValues(t, -26_00, b.marchLedger()["accrued"])
+}
+
+func TestAMistypedSinceChangesNothing(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	require.Contains(t, b.nightly(b.nightlyConfig("since: 2062-03-01"), 10).stdout, "more than a year ahead")
+	require.Zero(t, b.count("reconcile_checkpoints"))
 }

@@ -164,7 +164,7 @@ func TestInvoicePage(t *testing.T) {
 	v := clerk(t)
 	lines := []line{{"freight", "TRACK1", 1645}}
 	for n := range int64(51) {
-		lines = append(lines, fee(100))
+		lines = append(lines, fee(75+n))
 	}
 	path := v.bill("A1", today()-1, "USD", lines...)
 	euros := v.bill("A1", today(), "EUR", line{"freight", "STRAY", 900})
