@@ -25,7 +25,9 @@ func (s *subject) leviesFitOn(c *Charge, e *entry, isBase func(*Charge) bool) bo
 	var levies, bases []*Charge
 	for _, o := range filter(s.entries, func(o *entry) bool { return o.key.Currency == e.key.Currency && o.date <= e.date }) {
 		// The tax of all pieces may be printed under one number.
-		own := func(l *Charge) bool { return s.parcelOf(l) == s.parcelOf(c) || isTax && !s.isTaxed(l, o) }
+		own := func(l *Charge) bool {
+			return s.parcelOf(l) == s.parcelOf(c) || isTax && s.counts(l) && !s.isTaxed(l, o)
+		}
 		found := filter(o.all(), func(l *Charge) bool { return own(l) && sameName(l, c) && s.counts(l) && l.Amount.Cents > 0 })
 		levies = append(levies, found...)
 		bases = append(bases, filter(o.taxable(), func(l *Charge) bool {

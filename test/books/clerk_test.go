@@ -250,7 +250,7 @@ func (p *play) withdrawAndRestore() {
 		}
 		var action string
 		switch {
-		case b.withdrawn && (!b.wrong && !p.oneIn(3) || p.oneIn(8)):
+		case b.withdrawn && (!b.wrong && !p.oneIn(3) || p.oneIn(8) || b.wrong && p.today == lastDay):
 			action = "restore"
 		case !b.withdrawn && (b.wrong && p.oneIn(2) || b == mistake && !p.oneIn(3)):
 			action = "withdraw"
