@@ -71,7 +71,8 @@ func (s *subject) partitions(lines []*Charge, isTax bool) [][][]*Charge {
 		printed[len(printed)-1] = append(printed[len(printed)-1], c)
 	}
 	all := [][][]*Charge{
-		{lines}, printed,
+		{lines},
+		printed,
 		groupBy(lines, func(c *Charge) key { return key{s.repeatOf[c], s.parcelOf(c), classOf(c.Line) == classPrice} }),
 	}
 	if isTax {

@@ -4,7 +4,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"waybill/reconcile"
@@ -31,7 +30,7 @@ func TestRepeatsOfOneParcel(t *testing.T) {
 		"freight 12 | weight 1, fuel 0.20 | adjustment -1.20 | weight 1, fuel 0.20": "13.20 0.00",
 		"freight 10, fuel 2 | weight 1, fuel 0.20, address_correction 1, fuel 0.20": "14.40 0.00",
 	} {
-		assert.Equal(t, want, outcome(judgeParcel(t, tolerating(nil), 12_00, text)), text)
+		require.Equal(t, want, outcome(judgeParcel(t, tolerating(nil), 12_00, text)), text)
 	}
 }
 

@@ -9,7 +9,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"waybill/test/testfile"
@@ -57,7 +56,7 @@ func TestDamagedInvoices(t *testing.T) {
 				}
 			}
 			for _, c := range w.claims(asOf) {
-				assert.True(t, slices.ContainsFunc(all, func(s *specimen) bool { return s.repeats[c.key("invoice_date", "tracking_no")] > 0 }), "claimed unasked: %v", c)
+				require.True(t, slices.ContainsFunc(all, func(s *specimen) bool { return s.repeats[c.key("invoice_date", "tracking_no")] > 0 }), "claimed unasked: %v", c)
 			}
 			t.Logf("%d repeats on %d of %d invoices", len(wrong), damaged, len(invoices))
 		})
@@ -100,8 +99,8 @@ func (s *specimen) checkRepeats(t *testing.T, findings map[string][]row) {
 		for _, f := range findings[s.account+" "+i.date.String()] {
 			if f["kind"] == "billed_twice" || f["kind"] == "possible_duplicate_line" {
 				found.add(f.cents("difference"), f["invoice_date"], f["tracking_no"])
-				assert.Equal(t, "error", f["severity"], s.describe())
-				assert.Contains(t, f["advice"], "The first charge is", s.describe())
+				require.Equal(t, "error", f["severity"], s.describe())
+				require.Contains(t, f["advice"], "The first charge is", s.describe())
 			}
 		}
 	}
@@ -146,22 +145,22 @@ func (s *specimen) checkApproved(t *testing.T, i *specimenInvoice, reported row,
 		approved = (approved - prorate(i.quoted+i.unquoted, s.taxRate, 100) - int64(len(i.items))) * 100 / (100 + s.taxRate)
 	}
 	about := fmt.Sprintf("%s, %s: %d routine parcels for %s, limit %s", s.describe(), i.date, parcels, decimal(routine), decimal(limit))
-	assert.LessOrEqual(t, approved, routine+credited, about)
+	require.LessOrEqual(t, approved, routine+credited, about)
 	together := slices.ContainsFunc(findings, func(f row) bool { return f["kind"] == "small_differences" })
 	if parcels < 5 {
-		assert.False(t, together, about)
+		require.False(t, together, about)
 	}
 	if credited > 0 || i != s.invoices[0] {
 		return // What is routine then depends on the other invoices.
 	}
 	labels := int64(len(i.excess))
 	unusual := parcels >= 5 && (routine > limit || 2*parcels > labels && routine > parcels)
-	if assert.Equal(t, unusual, together, about); unusual {
+	if require.Equal(t, unusual, together, about); unusual {
 		routine = 0
 	}
-	assert.LessOrEqual(t, approved, routine, about)
-	assert.Equal(t, decimal(routine), reported["approved_above_quotes"], about)
+	require.LessOrEqual(t, approved, routine, about)
+	require.Equal(t, decimal(routine), reported["approved_above_quotes"], about)
 	if s.taxRate == 0 {
-		assert.Equal(t, routine, approved, about)
+		require.Equal(t, routine, approved, about)
 	}
 }

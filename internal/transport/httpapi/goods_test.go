@@ -46,14 +46,14 @@ func TestBadDeclarationsAreRefused(t *testing.T) {
 	for fields, pointer := range map[string]string{
 		`"dangerous_goods": "explosives"`:                     "/dangerous_goods",
 		`"dangerous_goods": "limited_quantity", ` + orExpress: "/dangerous_goods",
-		`"alcohol": true`:                                     "/alcohol",
-		`"dry_ice": true`:                                     "/dry_ice",
-		`"dry_ice": {"value": 0, "unit": "lb"}`:               "/dry_ice/value",
-		`"dry_ice": {"value": 5}`:                             "/dry_ice/unit",
-		`"dry_ice": {"value": 5, "unit": "kg"}`:               "/dry_ice",
-		`"dry_ice_ng": 5`:                                     "/dry_ice_ng",
-		`"revision": 1`:                                       "/revision",
-		`"return_address": {}`:                                "/return_address/street1",
+		`"alcohol": true`:                       "/alcohol",
+		`"dry_ice": true`:                       "/dry_ice",
+		`"dry_ice": {"value": 0, "unit": "lb"}`: "/dry_ice/value",
+		`"dry_ice": {"value": 5}`:               "/dry_ice/unit",
+		`"dry_ice": {"value": 5, "unit": "kg"}`: "/dry_ice",
+		`"dry_ice_ng": 5`:                       "/dry_ice_ng",
+		`"revision": 1`:                         "/revision",
+		`"return_address": {}`:                  "/return_address/street1",
 	} {
 		got := b.post(t, domesticOrder("1", `"service": "ground", `+fields))
 		got.requireProblem(t, problem.InvalidRequest)
