@@ -69,10 +69,13 @@ func (c Cause) ReviewGroup() ReviewGroup {
 // CauseOrKind returns the finding's cause. The kind explains a finding that has none.
 func (f Finding) CauseOrKind() Cause { return cmp.Or(f.Cause, Cause(f.Kind)) }
 
-// ReviewGroup returns the group in which the finding is reviewed. A finding about many parcels is never decided together
+// ReviewGroup returns the group in which the finding is reviewed. A change of prices on many parcels is never decided together
 // with single parcels, because it could be overlooked among them.
 func (f Finding) ReviewGroup() ReviewGroup {
-	if f.Kind == SmallDifferences {
+	switch {
+	case f.Why == usualCorrections:
+		return Corrections
+	case f.Kind == SmallDifferences:
 		return ReviewGroup(f.Kind)
 	}
 	return f.CauseOrKind().ReviewGroup()

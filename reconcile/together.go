@@ -14,6 +14,7 @@ import (
 const (
 	OnManyParcels       Reason = "same_difference_on_many_parcels"
 	LargeShareOfInvoice Reason = "small_differences_add_up"
+	usualCorrections    Reason = "corrections_add_up"
 )
 
 // The limits on the routine differences of one invoice: a share of its quotes, and an amount in minor units.
@@ -62,19 +63,31 @@ func (r Rules) JudgeTogether(v *Version, volume Sum, routine []RoutineTotal) (Ve
 	}
 	limited := filter(rest, func(t RoutineTotal) bool { return !r.hasToleranceFor(t.Cause) })
 	all, money := addRoutine(rest, parcels), addRoutine(limited, parcels)
+	id := togetherID(v.InvoiceKey, allCauses)
 	switch isRounding := all.Cents <= all.Count; {
 	case r.isStoredTogether(v.InvoiceKey, CauseSeveral):
 		question(CauseSeveral, LargeShareOfInvoice, rest)
 	case all.Count >= minParcels && 2*all.Count > volume.Count && !isRounding:
 		question(allCauses, OnManyParcels, rest)
-	case money.Count >= minParcels && money.Cents > min(volume.Cents*maxRoutinePercent/100, maxRoutineCents), r.decided(togetherID(v.InvoiceKey, allCauses)):
-		if r.decided(togetherID(v.InvoiceKey, allCauses)) && r.Stored[togetherID(v.InvoiceKey, allCauses)] > money.Cents {
-			limited = rest // The decision included the causes that have a tolerance.
-		}
-		question(allCauses, LargeShareOfInvoice, limited)
+	case r.decided(id) && r.Stored[id] > money.Cents: // The decision included the causes that have a tolerance.
+		question(allCauses, whyAboveLimit(rest, all, volume), rest)
+	case r.decided(id), money.Count >= minParcels && money.Cents > routineLimit(volume):
+		question(allCauses, whyAboveLimit(limited, money, volume), limited)
 	}
 	a.applyAllocations()
 	return a.close(), ids
+}
+
+func routineLimit(volume Sum) int64 { return min(volume.Cents*maxRoutinePercent/100, maxRoutineCents) }
+
+// whyAboveLimit tells an ordinary week's corrections from a change of prices, which a weekly false alarm would hide. Both are
+// withheld. One shipper's published counts for 187,817 UPS parcels in 2014 have corrections on about 16% of them.
+func whyAboveLimit(totals []RoutineTotal, all RoutineTotal, volume Sum) Reason {
+	prices := addRoutine(filter(totals, func(t RoutineTotal) bool { return t.Cause.ReviewGroup() != Corrections }), all.Count)
+	if 4*all.Count <= volume.Count && 4*prices.Cents <= all.Cents && prices.Cents <= routineLimit(volume) {
+		return usualCorrections
+	}
+	return LargeShareOfInvoice
 }
 
 func togetherID(k InvoiceKey, cause Cause) string {

@@ -64,6 +64,7 @@ var reasonAdvice = map[reconcile.Reason]string{
 	reconcile.ReturnedToSender: "Check that the parcel came back. If it did, acknowledge the finding to approve the charge. Otherwise dispute it.",
 	reconcile.UnderAnotherNumber: "The second charge has a new tracking number, as a return to sender does. " +
 		"If the parcel came back, acknowledge the finding. Otherwise dispute it.",
+	"corrections_add_up":  "Check a sample of the parcels against your own weights and addresses, and acknowledge the finding if they are right.",
 	reconcile.BeforeSince: "No action needed. The parcel was shipped before Waybill's first day.",
 	reconcile.CreditAboveCharges: "The carrier credited more than it billed for this label. If the credit is also for other parcels, " +
 		"allocate the rest to their findings. Otherwise check for a missing invoice.",

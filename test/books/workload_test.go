@@ -45,7 +45,7 @@ type workload struct {
 	reported    map[string][]reconcile.Finding // by tracking number
 	causes      map[reconcile.Cause]int
 	unasked     []row    // the claims that preceded a decision
-	falseAlarms []string // the small_differences findings about legitimate charges
+	falseAlarms []string // the legitimate charges in the group small_differences
 }
 
 // effort is the clerk's work on one account in one week.
@@ -111,10 +111,13 @@ func (w *workload) examine(f reconcile.Finding) (action string) {
 	wrong := only(parcels, func(tracking string) bool { return w.isWrong(f.InvoiceNo, tracking) })
 	switch {
 	case 2*len(wrong) > len(parcels):
+		if f.Kind == reconcile.SmallDifferences {
+			require.EqualValues(w.t, f.Kind, f.ReviewGroup(), "a change of prices on %s needs its own decision", f.InvoiceNo)
+		}
 		return "dispute"
 	case f.Kind == reconcile.NeverBilled:
 		return "write-off"
-	case f.Kind == reconcile.SmallDifferences:
+	case f.ReviewGroup() == reconcile.ReviewGroup(reconcile.SmallDifferences):
 		w.falseAlarms = append(w.falseAlarms, fmt.Sprintf("%s: %s on %d parcels", f.InvoiceNo, f.Cause, f.Parcels))
 	}
 	return "ack"
