@@ -94,6 +94,9 @@ func (t *truth) applyCredits(faults []*fault, lines []*line, stored []*allocatio
 
 // printed returns what credit lines settle of a fault.
 func (t *truth) printed(f *fault) (cents int64) {
+	for _, part := range only(t.routine, func(o *fault) bool { return f.line == o.line.invoice.differences }) {
+		cents -= sumNet(only(t.lines, func(l *line) bool { return l.refunds == part.line }))
+	}
 	for _, s := range t.settlements {
 		if s.claim == f.claim && s.credit != nil {
 			cents += s.net + s.tax

@@ -259,6 +259,12 @@ func (p *play) withdrawAndRestore() {
 		}
 		p.reconcile("files", action, b.fileName(), "--why", "mistake", "--actor", "clerk")
 		b.withdrawn = !b.withdrawn
+		// An excess that loses its credit is reopened. If it fits the allowance, it stays withheld until the next evaluation.
+		if b.withdrawn && slices.ContainsFunc(p.truth(p.today).routine, func(f *fault) bool {
+			return slices.ContainsFunc(p.allocations, func(a *allocation) bool { return a.claim == f.claim && a.credit != nil && a.credit.invoice == b })
+		}) {
+			p.runNight()
+		}
 		p.afterStep()
 		p.seen.addIf(b.wrong, action+" wrong file")
 		p.seen.addIf(!b.wrong, action+" right file")

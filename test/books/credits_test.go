@@ -6,6 +6,8 @@ import (
 	"slices"
 
 	"github.com/stretchr/testify/require"
+
+	"waybill/test/testdb"
 )
 
 // open is what a credit line can settle of a fault. It includes what is recorded, because the line takes its place.
@@ -129,7 +131,7 @@ func (p *play) recordAnnouncedCredit() {
 // one without a line, which any later line replaces.
 func (p *play) markCredited(f *fault, id string) {
 	t := p.truth(p.today)
-	credits := only(t.allocatable(), func(c *line) bool {
+	credits := only(append(t.allocatable(), p.offeredCreditsOfLabels(t)...), func(c *line) bool {
 		automatic, _, rebate := p.uses(c, t)
 		return c.balance.account == f.line.balance.account && c.invoice.date > f.line.invoice.date && automatic+rebate < c.credited()
 	})
@@ -156,6 +158,14 @@ func (p *play) markCredited(f *fault, id string) {
 	p.seen.add("credit")
 	status, _, stderr := p.try("findings", "credit", id, "--why", p.note(), "--actor", "clerk")
 	require.Equal(p.t, refused, status != 0, "%s: whether `findings credit` is refused: %s\n%s", p.today, stderr, p.describe(f.line.balance))
+}
+
+// offeredCreditsOfLabels returns the credits that name a label, and that Waybill offers as possible lump sums.
+func (p *play) offeredCreditsOfLabels(t *truth) []*line {
+	offered := testdb.Column[string](p.t, p.pool, `SELECT concat_ws(' ', invoice_date, tracking_no, cents) FROM invoice_credits`)
+	return only(t.lines, func(l *line) bool {
+		return l.balance.label != nil && slices.Contains(offered, fmt.Sprint(l.invoice.date, " ", l.tracking(), " ", l.credited()))
+	})
 }
 
 // undoCredit at times undoes all that the clerk has allocated of a credit, or deletes a credit without a line.

@@ -127,7 +127,8 @@ func (p *play) isRestOfALabelsCredit(t *truth, r row) bool {
 		return l.balance.label != nil && l.net < 0 && slices.Contains(numbers, l.tracking()) && l.invoice.date.String() == r["date"]
 	})
 	for _, c := range credits {
-		require.Positive(p.t, r.cents("unallocated"), "%s: %v", p.today, r)
+		_, byClerk, _ := p.uses(c, t)
+		require.Positive(p.t, r.cents("unallocated")+byClerk, "%s: %v", p.today, r)
 		require.LessOrEqual(p.t, r.cents("unallocated"), p.unallocated(c, t), "%s: %v", p.today, r)
 	}
 	return len(credits) > 0
