@@ -25,8 +25,12 @@ const (
 	minParcels = 5
 )
 
-// allCauses takes the place of the cause in the id of an invoice's finding, because a later file may add a cause.
-const allCauses Cause = "all"
+// These take the place of the cause in the id of an invoice's finding, because a later file may add a cause.
+const (
+	allCauses      Cause = "all"
+	allCorrections       = Cause(Corrections)
+	allPrices            = Cause(HigherPrices)
+)
 
 // RoutineTotal adds up the routine part of one invoice's differences that have one cause. See [Difference].
 type RoutineTotal struct {
@@ -35,47 +39,71 @@ type RoutineTotal struct {
 	Credited, Tax int64
 }
 
-// JudgeTogether withholds an invoice's routine differences as one finding if they exceed a limit, or raise the price of most
-// parcels. volume has the parcels and the quotes to compare them with. An optional total for [CauseSeveral] has only a count:
-// the number of distinct parcels to which the limits apply.
+// JudgeTogether withholds an invoice's routine differences if they exceed a limit, or raise the price of most parcels. volume has
+// the parcels and the quotes to compare them with. Optional totals count the distinct parcels to which the limits apply: that for
+// [CauseSeveral] all of them, and those named after [Corrections] and [HigherPrices] the parcels with such causes.
 //
 // It returns a verdict without placements, and the id of the finding for each cause that it questions.
 func (r Rules) JudgeTogether(v *Version, volume Sum, routine []RoutineTotal) (Verdict, map[Cause]string) {
 	a, ids := &audit{Rules: r}, make(map[Cause]string)
-	parcels := int64(math.MaxInt64)
+	parcels := map[Cause]int64{CauseSeveral: math.MaxInt64, allCorrections: 0, allPrices: 0}
 	question := func(name Cause, why Reason, totals []RoutineTotal) {
 		id := togetherID(v.InvoiceKey, name)
 		for _, t := range totals {
 			ids[t.Cause] = id
 		}
-		a.questionTogether(v, id, why, totals, cmp.Or(parcels, math.MaxInt64))
+		a.questionTogether(v, id, why, totals, cmp.Or(parcels[name], parcels[CauseSeveral], math.MaxInt64))
 	}
 	var rest []RoutineTotal
 	for _, t := range slices.SortedFunc(slices.Values(routine), func(x, y RoutineTotal) int { return cmp.Compare(x.Cause, y.Cause) }) {
-		switch {
-		case t.Cause == CauseSeveral:
-			parcels = t.Count
+		switch _, isCount := parcels[t.Cause]; {
+		case isCount:
+			parcels[t.Cause] = t.Count
 		case r.isStoredTogether(v.InvoiceKey, t.Cause):
 			question(t.Cause, OnManyParcels, []RoutineTotal{t})
 		default:
 			rest = append(rest, t)
 		}
 	}
-	limited := filter(rest, func(t RoutineTotal) bool { return !r.hasToleranceFor(t.Cause) })
-	all, money := addRoutine(rest, parcels), addRoutine(limited, parcels)
-	id := togetherID(v.InvoiceKey, allCauses)
-	switch isRounding := all.Cents <= all.Count; {
+	switch why, totals := r.unusual(v.InvoiceKey, volume, rest, parcels[CauseSeveral]); {
 	case r.isStoredTogether(v.InvoiceKey, CauseSeveral):
 		question(CauseSeveral, LargeShareOfInvoice, rest)
-	case all.Count >= minParcels && 2*all.Count > volume.Count && !isRounding:
-		question(allCauses, OnManyParcels, rest)
-	case r.decided(id) && r.Stored[id] > money.Cents: // The decision included the causes that have a tolerance.
-		question(allCauses, whyAboveLimit(rest, all, volume), rest)
-	case r.decided(id), money.Count >= minParcels && money.Cents > routineLimit(volume):
-		question(allCauses, whyAboveLimit(limited, money, volume), limited)
+	case r.decidedApart(v.InvoiceKey), why == LargeShareOfInvoice && !r.decided(togetherID(v.InvoiceKey, allCauses)) && isMixed(totals, volume):
+		question(allCorrections, usualCorrections, filter(totals, isCorrection))
+		question(allPrices, LargeShareOfInvoice, slices.DeleteFunc(totals, isCorrection))
+	default:
+		question(allCauses, why, totals)
 	}
 	a.applyAllocations()
 	return a.close(), ids
+}
+
+// unusual returns the routine differences to withhold, and the reason.
+func (r Rules) unusual(k InvoiceKey, volume Sum, routine []RoutineTotal, parcels int64) (Reason, []RoutineTotal) {
+	limited := filter(routine, func(t RoutineTotal) bool { return !r.hasToleranceFor(t.Cause) })
+	all, money, id := addRoutine(routine, parcels), addRoutine(limited, parcels), togetherID(k, allCauses)
+	switch isRounding := all.Cents <= all.Count; {
+	case all.Count >= minParcels && 2*all.Count > volume.Count && !isRounding:
+		return OnManyParcels, routine
+	case r.decided(id) && r.Stored[id] > money.Cents: // The decision included the causes that have a tolerance.
+		return whyAboveLimit(routine, all, volume), routine
+	case r.decided(id), r.decidedApart(k), money.Count >= minParcels && money.Cents > routineLimit(volume):
+		return whyAboveLimit(limited, money, volume), limited
+	}
+	return "", nil
+}
+
+func isCorrection(t RoutineTotal) bool { return t.Cause.ReviewGroup() == Corrections }
+
+// isMixed reports whether higher prices come with an ordinary number of corrections. Each then gets its own finding, so that a
+// dispute of the prices does not claim the corrections.
+func isMixed(totals []RoutineTotal, volume Sum) bool {
+	corrections := addRoutine(filter(totals, isCorrection), math.MaxInt64)
+	return corrections.Count >= minParcels && 4*corrections.Count <= volume.Count
+}
+
+func (r Rules) decidedApart(k InvoiceKey) bool {
+	return r.decided(togetherID(k, allCorrections)) || r.decided(togetherID(k, allPrices))
 }
 
 func routineLimit(volume Sum) int64 { return min(volume.Cents*maxRoutinePercent/100, maxRoutineCents) }
@@ -83,7 +111,7 @@ func routineLimit(volume Sum) int64 { return min(volume.Cents*maxRoutinePercent/
 // whyAboveLimit tells an ordinary week's corrections from a change of prices, which a weekly false alarm would hide. Both are
 // withheld. One shipper's published counts for 187,817 UPS parcels in 2014 have corrections on about 16% of them.
 func whyAboveLimit(totals []RoutineTotal, all RoutineTotal, volume Sum) Reason {
-	prices := addRoutine(filter(totals, func(t RoutineTotal) bool { return t.Cause.ReviewGroup() != Corrections }), all.Count)
+	prices := addRoutine(filter(totals, func(t RoutineTotal) bool { return !isCorrection(t) }), all.Count)
 	if 4*all.Count <= volume.Count && 4*prices.Cents <= all.Cents && prices.Cents <= routineLimit(volume) {
 		return usualCorrections
 	}

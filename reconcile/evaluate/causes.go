@@ -19,13 +19,14 @@ const (
 )
 
 // These outcomes count the parcels that have routine differences, and those of them whose freight is on another invoice.
+// With a review group appended, raised counts only the parcels that have its causes.
 const raised, late = "raised", "late"
 
 // addDifferences counts one group's differences on the account's own invoices.
 func (e *evaluation) addDifferences(key string, differences []reconcile.Difference) {
 	type parcel struct {
-		bill   int64
-		number string
+		bill            int64
+		number, outcome string
 	}
 	var counted []parcel
 	for _, d := range differences {
@@ -33,11 +34,18 @@ func (e *evaluation) addDifferences(key string, differences []reconcile.Differen
 			continue
 		}
 		bill := e.billOf(d.Line).id
-		if e.tally.addDifference(key, bill, d); d.Routine == 0 || slices.Contains(counted, parcel{bill, d.Line.TrackingNo}) {
-			continue
+		countOnce := func(outcome string) bool {
+			p := parcel{bill, d.Line.TrackingNo, outcome}
+			if d.Routine == 0 || slices.Contains(counted, p) {
+				return false
+			}
+			counted = append(counted, p)
+			e.tally.addResult(key, resultKey{Bill: bill, Outcome: outcome}, 0)
+			return true
 		}
-		counted = append(counted, parcel{bill, d.Line.TrackingNo})
-		if e.tally.addResult(key, resultKey{Bill: bill, Outcome: raised}, 0); d.Late {
+		e.tally.addDifference(key, bill, d)
+		countOnce(raised + string(d.Cause.ReviewGroup()))
+		if countOnce(raised) && d.Late {
 			e.tally.addResult(key, resultKey{Bill: bill, Outcome: late}, 0)
 		}
 	}
@@ -106,6 +114,9 @@ func (e *evaluation) judgeTogether(ctx context.Context, b *bill, exempt bool) er
 	routine := []reconcile.RoutineTotal{{Cause: reconcile.CauseSeveral}}
 	if !exempt {
 		routine[0].Count = sum(raised).Count
+	}
+	for _, group := range []reconcile.ReviewGroup{reconcile.Corrections, reconcile.HigherPrices} {
+		routine = append(routine, reconcile.RoutineTotal{Cause: reconcile.Cause(group), Sum: sum(raised + string(group))})
 	}
 	for _, c := range b.causes {
 		if c.Routine.Count > 0 {

@@ -113,6 +113,7 @@ func (w *workload) examine(f reconcile.Finding) (action string) {
 	case 2*len(wrong) > len(parcels):
 		if f.Kind == reconcile.SmallDifferences {
 			require.EqualValues(w.t, f.Kind, f.ReviewGroup(), "a change of prices on %s needs its own decision", f.InvoiceNo)
+			require.Greater(w.t, 5*len(wrong), 4*len(parcels), "the dispute on %s includes ordinary corrections", f.InvoiceNo)
 		}
 		return "dispute"
 	case f.Kind == reconcile.NeverBilled:

@@ -742,19 +742,19 @@ describe('console', () => {
     await importInvoice('FX-WEEK', app.sql("SELECT (now() AT TIME ZONE 'UTC')::date"), shipWeek(5000));
     await link('FX-WEEK').click();
     assert.equal(await textOf(page.locator('#totals')), 'Quoted 60,000.00 USD Billed 66,302.40 USD Difference 6,302.40 USD');
-    assert.match(await textOf(page.locator('#causes tbody')), /^ ?Residential address 615 615 for 2,250.90 USD .* weight or size 155 100 for 240.00 USD 1,054.00 USD/);
+    assert.match(await textOf(page.locator('#causes tbody')), /^ ?Residential address 615 0.00 USD 2,250.90 USD .* weight or size 155 0.00 USD 1,054.00 USD 240.00 USD reviewed together/);
     await inspect('invoice-causes');
     const invoice = page.url();
-    await link('Reviewed as one finding').click();
+    await link('337.50 USD reviewed together').click();
     await inspect('finding-parcels');
     await open('findings?invoice=FX-WEEK');
     await button('Decide all').click();
-    assert.match(await textOf(page.getByRole('dialog')), /236 findings, 3,811.50 USD .* Billing errors, fedex: 5 findings, 60.00 USD/);
+    assert.match(await textOf(page.getByRole('dialog')), /237 findings, 6,302.40 USD .* Billing errors, fedex: 5 findings, 60.00 USD/);
     await inspect('findings-groups');
 
     await page.goto(invoice);
     await decideGroup('Billed without a matching label', 'ack', '150 findings');
-    await decideGroup("Carrier's corrections", 'ack', '75 findings');
+    await decideGroup("Carrier's corrections", 'ack', '76 findings');
     await decideGroup('Small differences on many parcels', 'dispute', '1 finding');
     await decideGroup('Prices above the quote', 'dispute', '5 findings');
     await decideGroup('Billing errors', 'dispute', '5 findings');
