@@ -55,10 +55,11 @@ after(async () => {
 });
 
 // A request to another origin fails the test, whether the Content-Security-Policy stops it or this route does.
+// Chromium's own PDF viewer is exempt. It loads if a test lasts long enough after a label is shown.
 beforeEach(async () => {
   const context = await browser.newContext({ viewport: { width: 390, height: 860 }, reducedMotion: 'reduce' });
   context.setDefaultTimeout(120_000);
-  await context.route((url) => url.origin !== origin, (route) => {
+  await context.route((url) => url.origin !== origin && !url.protocol.startsWith('chrome'), (route) => {
     problems.push(`request to ${route.request().url()}`);
     return route.abort();
   });
