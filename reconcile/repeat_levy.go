@@ -13,11 +13,25 @@ func isLevy(c *Charge) bool { return c.Kind == invoice.Fuel || c.Kind == invoice
 // leviesFit reports whether each of an entry's lines like c is levied on charges of its own, at the parcel's rate. Equal fuel or
 // tax is then no repeat. Tax on a repeated charge fits, because it is withheld with that charge.
 func (s *subject) leviesFit(c *Charge, e *entry) bool {
+	if s.isSurplusFuel(c, e) {
+		return false
+	}
 	bases := []func(*Charge) bool{s.counts}
 	if c.Kind == invoice.Tax { // A repeat may be taxed or not.
 		bases = append(bases, func(*Charge) bool { return true }, func(o *Charge) bool { return s.counts(o) || o.invoiceKey() == e.key })
 	}
 	return slices.ContainsFunc(bases, func(isBase func(*Charge) bool) bool { return s.leviesFitOn(c, e, isBase) })
+}
+
+// isSurplusFuel reports whether a price is exactly as quoted without a line, or has repeated freight that still lacks its fuel.
+// The rate cannot show that if two charges are about equal, because each then seems to have its own fuel at twice the rate.
+func (s *subject) isSurplusFuel(c *Charge, e *entry) bool {
+	if !slices.Contains(priceOf(s.prices), c) || len(e.lines[classCorrection]) > 0 { // A correction may have equal fuel.
+		return false
+	}
+	repeated := filter(e.price(), func(o *Charge) bool { return !s.counts(o) && s.parcelOf(o) == s.parcelOf(c) })
+	excess, known := s.excess()
+	return known && excess == c.Amount.Cents || count(repeated, isPaidFreight) > count(repeated, isLevy)
 }
 
 func (s *subject) leviesFitOn(c *Charge, e *entry, isBase func(*Charge) bool) bool {

@@ -16,6 +16,7 @@ func TestRepeatsOfOneParcel(t *testing.T) {
 		"freight 12, freight 12.40":                             "12.00 12.40; possible_duplicate_line I1 12.40",
 		"freight 12.40, freight 12":                             "12.00 12.40; possible_duplicate_line I1 12.40",
 		"freight 10, fuel 2, freight 10.50, fuel 2.10":          "12.00 12.60; possible_duplicate_line I1 12.60",
+		"freight 5, unknown 5, fuel 2, fuel 2":                  "12.00 2.00; possible_duplicate_line I1 2.00",
 		"freight 12, freight 3":                                 "12.00 3.00; possible_duplicate_line I1 3.00",
 		"freight 12 | freight 3":                                "12.00 3.00; possible_duplicate_line I2 3.00",
 		"fuel 2 | freight 10, fuel 2":                           "12.00 2.00; possible_duplicate_line I1 2.00",
@@ -23,6 +24,7 @@ func TestRepeatsOfOneParcel(t *testing.T) {
 		"freight 12 | duty 30 | duty -30 | duty 30 | duty 30":   "42.00 30.00; billed_twice I5 30.00",
 
 		// These are no repeats.
+		"freight 10, fuel 2, weight 10, fuel 2":                                     "12.00 12.00; adjustment I1 12.00",
 		"freight 7, freight 5":                                                      "12.00 0.00",
 		"freight 10 | freight 2":                                                    "12.00 0.00",
 		"freight 8, accessorial 2, accessorial 2":                                   "12.00 0.00",
