@@ -278,7 +278,7 @@ func TestFilters(t *testing.T) {
 		"/v1/labels": func(c *Client) error {
 			return first(c.Labels(t.Context(), LabelFilter{
 				OrderID: 1, Shop: "eu", VoidState: Voided, Carrier: "sim", TrackingNo: "1Z", DeliveryStatus: DeliveryDelivered, BoughtFrom: now, BoughtBefore: now, PageSize: 7,
-				Status: "voided", NewestFirst: true,
+				Status: "voided", NewestFirst: true, ChangedFrom: now,
 			}))
 		},
 		"/v1/intents": func(c *Client) error {

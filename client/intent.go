@@ -94,6 +94,9 @@ type Intent struct {
 
 	// Metadata is nil if the order has none or is erased, and in lists of all callers.
 	Metadata *Metadata `json:"metadata,omitzero"`
+
+	// CancelledBy is "caller" or "operator" if the order is cancelled. Do not order the parcel again automatically.
+	CancelledBy string `json:"cancelled_by,omitzero"`
 }
 
 // Waiting says what an intent waits for.
@@ -154,8 +157,8 @@ func (c *Client) IntentByKey(ctx context.Context, key string) (Intent, error) {
 	})
 }
 
-// Cancel cancels an order and voids its label, if it has one. If the returned intent is still Pending or
-// InDoubt, a carrier call must be resolved before the next version can be ordered.
+// Cancel cancels an order and voids its label, if it has one. A label that the carrier has scanned stays valid, and the returned
+// intent's LastReason is then "scanned". If the intent is still Pending or InDoubt, a carrier call has yet to be resolved.
 func (c *Client) Cancel(ctx context.Context, intentID string) (Intent, error) {
 	return ask[Intent](ctx, c, request{
 		doing: "cancelling intent " + intentID, method: http.MethodDelete, path: "/v1/intents/" + url.PathEscape(intentID),

@@ -35,7 +35,7 @@ const (
 type Label struct {
 	BoughtLabel
 
-	// Status is "active", "voiding", "voided" or "discarded". Unlike State, it says whether the label may be used.
+	// Status is "active", "voiding", "voided" or "discarded". An active label may still have a reason in DoNotShip.
 	Status string `json:"status,omitzero"`
 
 	VoidState   VoidState `json:"void_state"`
@@ -74,6 +74,21 @@ type Label struct {
 
 	// TrackingURL is the carrier's public tracking page for TrackingNo, or empty if Waybill knows of none.
 	TrackingURL string `json:"tracking_url,omitzero"`
+
+	// Return is true for a return label.
+	Return bool `json:"return,omitzero"`
+
+	// ReplacedBy is the id of the parcel's current label, if that is a later one. It and the next two fields change without a new Revision.
+	ReplacedBy string `json:"replaced_by,omitzero"`
+
+	// DoNotShip is nil if the label may be shipped. Otherwise it has reasons such as "replaced", "cancelled" and "held".
+	DoNotShip *[]string `json:"do_not_ship,omitzero"`
+
+	// NeedsConfirmation is nil unless the console's waves leave the label out until a supervisor confirms it.
+	NeedsConfirmation *[]string `json:"needs_confirmation,omitzero"`
+
+	// ChangedAt is set only in a list with ChangedFrom.
+	ChangedAt time.Time `json:"changed_at,omitzero"`
 }
 
 // Label returns a label's current state.
@@ -199,6 +214,10 @@ type LabelFilter struct {
 
 	// NewestFirst starts with the label that was bought last, also within one order.
 	NewestFirst bool
+
+	// ChangedFrom selects the labels that were stored or changed since a time, in the order of their latest changes. To miss
+	// nothing, start the next list one minute before the latest ChangedAt.
+	ChangedFrom time.Time
 }
 
 type labelPage struct {
@@ -221,6 +240,7 @@ func (c *Client) Labels(ctx context.Context, f LabelFilter) iter.Seq2[Label, err
 	put(q, "tracking_no", f.TrackingNo)
 	put(q, "delivery_status", f.DeliveryStatus)
 	put(q, "created_from", f.BoughtFrom)
+	put(q, "changed_from", f.ChangedFrom)
 	put(q, "created_to", f.BoughtBefore)
 	put(q, "limit", f.PageSize)
 	if f.NewestFirst {

@@ -2,56 +2,6 @@
 
 -- Tables, indexes and triggers
 
-CREATE TABLE public.schema_migrations (
-    version integer NOT NULL,
-    name text NOT NULL,
-    sha256 text NOT NULL,
-    applied_at timestamp with time zone DEFAULT now() NOT NULL
-);
-
-CREATE TABLE public.account_names (
-    carrier text NOT NULL,
-    name text NOT NULL,
-    kind text NOT NULL,
-    fingerprint text NOT NULL,
-    settings text NOT NULL,
-    named_at timestamp with time zone DEFAULT clock_timestamp() NOT NULL,
-    latest boolean NOT NULL
-);
-
-CREATE TABLE public.archived_orders (
-    created_at timestamp with time zone NOT NULL,
-    order_id bigint,
-    bought_at timestamp with time zone,
-    voided_at timestamp with time zone,
-    void_scanned_at timestamp with time zone,
-    cost_cents bigint,
-    intent_id uuid NOT NULL,
-    label_id uuid,
-    file_id integer NOT NULL,
-    parcel_no integer NOT NULL,
-    label_version integer NOT NULL,
-    row_no smallint NOT NULL,
-    lost_no smallint NOT NULL,
-    pieces smallint NOT NULL,
-    label_pieces smallint,
-    test_mode boolean,
-    billed_on_use boolean,
-    caller_id text NOT NULL COLLATE pg_catalog."C",
-    idem_key text NOT NULL COLLATE pg_catalog."C",
-    shop text NOT NULL,
-    order_text text COLLATE pg_catalog."C",
-    reference text NOT NULL,
-    end_reason text,
-    carrier text,
-    account text,
-    tracking_no text,
-    carrier_label_id text,
-    currency text,
-    discarded text,
-    other_payer boolean
-);
-
 CREATE TABLE public.label_intents (
     intent_id uuid NOT NULL,
     caller_id text NOT NULL COLLATE pg_catalog."C",
@@ -125,6 +75,56 @@ CREATE TABLE public.label_intents (
     CONSTRAINT label_intents_state_check CHECK ((state = ANY (ARRAY['pending'::text, 'purchased'::text, 'rejected'::text, 'failed'::text, 'in_doubt'::text])))
 )
 WITH (fillfactor='50');
+
+CREATE TABLE public.schema_migrations (
+    version integer NOT NULL,
+    name text NOT NULL,
+    sha256 text NOT NULL,
+    applied_at timestamp with time zone DEFAULT now() NOT NULL
+);
+
+CREATE TABLE public.account_names (
+    carrier text NOT NULL,
+    name text NOT NULL,
+    kind text NOT NULL,
+    fingerprint text NOT NULL,
+    settings text NOT NULL,
+    named_at timestamp with time zone DEFAULT clock_timestamp() NOT NULL,
+    latest boolean NOT NULL
+);
+
+CREATE TABLE public.archived_orders (
+    created_at timestamp with time zone NOT NULL,
+    order_id bigint,
+    bought_at timestamp with time zone,
+    voided_at timestamp with time zone,
+    void_scanned_at timestamp with time zone,
+    cost_cents bigint,
+    intent_id uuid NOT NULL,
+    label_id uuid,
+    file_id integer NOT NULL,
+    parcel_no integer NOT NULL,
+    label_version integer NOT NULL,
+    row_no smallint NOT NULL,
+    lost_no smallint NOT NULL,
+    pieces smallint NOT NULL,
+    label_pieces smallint,
+    test_mode boolean,
+    billed_on_use boolean,
+    caller_id text NOT NULL COLLATE pg_catalog."C",
+    idem_key text NOT NULL COLLATE pg_catalog."C",
+    shop text NOT NULL,
+    order_text text COLLATE pg_catalog."C",
+    reference text NOT NULL,
+    end_reason text,
+    carrier text,
+    account text,
+    tracking_no text,
+    carrier_label_id text,
+    currency text,
+    discarded text,
+    other_payer boolean
+);
 
 CREATE TABLE public.label_tracking (
     label_id uuid NOT NULL,
@@ -204,6 +204,8 @@ CREATE TABLE public.labels (
     document_failures integer DEFAULT 0 NOT NULL,
     void_sends integer,
     released_at timestamp with time zone,
+    held_by_operator boolean DEFAULT false NOT NULL,
+    confirmed_version integer,
     CONSTRAINT labels_cost_cents_check CHECK ((cost_cents >= 0)),
     CONSTRAINT labels_currency_check CHECK ((currency ~ '^[A-Z]{3}$'::text)),
     CONSTRAINT labels_document_state_check CHECK ((document_state = ANY (ARRAY['stored'::text, 'due'::text, 'none'::text]))),
@@ -584,6 +586,10 @@ CREATE TABLE public.processes (
 )
 WITH (fillfactor='20');
 
+CREATE TABLE public.erased_returns (
+    intent_id uuid NOT NULL
+);
+
 CREATE TABLE public.erasure_queue (
     intent_id uuid NOT NULL
 );
@@ -933,6 +939,13 @@ CREATE TABLE public.kept_documents (
     content bytea NOT NULL
 );
 
+CREATE TABLE public.label_changes (
+    change_id uuid DEFAULT gen_random_uuid() NOT NULL,
+    label_id uuid NOT NULL,
+    changed_at timestamp with time zone DEFAULT clock_timestamp() NOT NULL,
+    caller_id text NOT NULL
+);
+
 CREATE TABLE public.label_documents (
     label_id uuid NOT NULL,
     format text NOT NULL,
@@ -972,7 +985,8 @@ CREATE TABLE public.label_prints (
     wave_no bigint,
     "position" integer,
     printed_at timestamp with time zone,
-    printed_by text
+    printed_by text,
+    pulled_at timestamp with time zone
 );
 
 CREATE TABLE public.lineage_witnesses (
@@ -1451,6 +1465,9 @@ ALTER TABLE ONLY public.document_stores
 ALTER TABLE ONLY public.document_stores
     ADD CONSTRAINT document_stores_pkey PRIMARY KEY (store_id);
 
+ALTER TABLE ONLY public.erased_returns
+    ADD CONSTRAINT erased_returns_pkey PRIMARY KEY (intent_id);
+
 ALTER TABLE ONLY public.erasure_queue
     ADD CONSTRAINT erasure_queue_pkey PRIMARY KEY (intent_id);
 
@@ -1501,6 +1518,9 @@ ALTER TABLE ONLY public.invoices
 
 ALTER TABLE ONLY public.kept_documents
     ADD CONSTRAINT kept_documents_pkey PRIMARY KEY (intent_id, tracking_no, file_no);
+
+ALTER TABLE ONLY public.label_changes
+    ADD CONSTRAINT label_changes_pkey PRIMARY KEY (change_id);
 
 ALTER TABLE ONLY public.label_documents
     ADD CONSTRAINT label_documents_pkey PRIMARY KEY (label_id);
@@ -1813,6 +1833,10 @@ CREATE INDEX invoice_rejections_file ON public.invoice_rejections USING btree (f
 
 CREATE INDEX invoices_file ON public.invoices USING btree (file_id);
 
+CREATE INDEX label_changes_label ON public.label_changes USING btree (label_id);
+
+CREATE INDEX label_changes_listed ON public.label_changes USING btree (caller_id, changed_at, change_id);
+
 CREATE INDEX label_documents_in_postgres ON public.label_documents USING btree (label_id) WHERE (object_key IS NULL);
 
 CREATE INDEX label_forms_in_postgres ON public.label_forms USING btree (label_id) WHERE (object_key IS NULL);
@@ -1855,6 +1879,8 @@ CREATE INDEX labels_discarded ON public.labels USING btree (bought_at, label_id)
 
 CREATE INDEX labels_held ON public.labels USING btree (intent_id) WHERE (held AND (voided_at IS NULL));
 
+CREATE INDEX labels_held_and_voided ON public.labels USING btree (voided_at) WHERE (held AND (voided_at IS NOT NULL));
+
 CREATE INDEX labels_irregular_number ON public.labels USING btree (public.reconcile_key(COALESCE(NULLIF(tracking_no, ''::text), carrier_label_id)) COLLATE "C") WHERE (tracking_no <> public.reconcile_key(COALESCE(NULLIF(tracking_no, ''::text), carrier_label_id)));
 
 CREATE INDEX labels_listed ON public.labels USING btree (caller_id, bought_at, label_id);
@@ -1880,6 +1906,8 @@ CREATE INDEX manifest_batches_due ON public.manifest_batches USING btree (next_a
 CREATE INDEX manifest_batches_finished_at ON public.manifest_batches USING btree (finished_at);
 
 CREATE UNIQUE INDEX manifest_batches_one_close ON public.manifest_batches USING btree (carrier, group_hash) WHERE (whole_account AND (state = 'pending'::text));
+
+CREATE INDEX manifest_batches_with_message ON public.manifest_batches USING btree (carrier, ship_date) WHERE (carrier_message <> ''::text);
 
 CREATE INDEX manifest_forms_batch ON public.manifest_forms USING btree (batch_id);
 
@@ -1923,6 +1951,8 @@ CREATE INDEX risked_calls_due ON public.risked_calls USING btree (next_at) WHERE
 
 CREATE INDEX spend_reservations_carrier ON public.spend_reservations USING btree (carrier);
 
+CREATE INDEX unreadable_responses_intent ON public.unreadable_responses USING btree (intent_id);
+
 CREATE INDEX webhook_deliveries_due ON public.webhook_deliveries USING btree (endpoint_id, due_since) WHERE (state = 'due'::text);
 
 CREATE INDEX webhook_deliveries_ended ON public.webhook_deliveries USING btree (ended_at) WHERE (state <> 'due'::text);
@@ -1930,6 +1960,10 @@ CREATE INDEX webhook_deliveries_ended ON public.webhook_deliveries USING btree (
 CREATE INDEX webhook_deliveries_given_up ON public.webhook_deliveries USING btree (endpoint_id, event_id) WHERE (state = 'given_up'::text);
 
 CREATE UNIQUE INDEX webhook_endpoints_active ON public.webhook_endpoints USING btree (caller_id, url) WHERE (disabled_at IS NULL);
+
+CREATE TRIGGER carrier_calls_cancellation AFTER INSERT ON public.carrier_calls FOR EACH ROW WHEN ((new.outcome = 'cancel_requested'::text)) EXECUTE FUNCTION public.record_parcel_change();
+
+CREATE TRIGGER carrier_calls_drop_text BEFORE INSERT ON public.carrier_calls FOR EACH ROW WHEN (((new.carrier_message <> ''::text) AND (new.actor IS NULL))) EXECUTE FUNCTION public.drop_text_of_erased('carrier_message');
 
 CREATE TRIGGER idempotency_keys_gate BEFORE UPDATE OF lease_token ON public.idempotency_keys FOR EACH ROW WHEN (((new.lease_token IS NOT NULL) AND (new.lease_token IS DISTINCT FROM old.lease_token) AND (COALESCE((NULLIF(current_setting('waybill.worker_schema'::text, true), ''::text))::integer, 0) < 75) AND (COALESCE((NULLIF(current_setting('waybill.worker_schema'::text, true), ''::text))::integer, 0) < public.minimum_worker_schema(new.caller_id, new.idem_key)))) EXECUTE FUNCTION public.refuse_outdated_worker();
 
@@ -1947,17 +1981,41 @@ CREATE TRIGGER label_intents_erase_histories AFTER UPDATE OF erased_at ON public
 
 CREATE TRIGGER label_intents_erase_metadata AFTER UPDATE OF erased_at ON public.label_intents FOR EACH ROW WHEN (((old.erased_at IS NULL) AND (new.erased_at IS NOT NULL))) EXECUTE FUNCTION public.erase_intent_metadata();
 
+CREATE TRIGGER label_intents_erase_text AFTER UPDATE OF erased_at ON public.label_intents FOR EACH ROW WHEN (((old.erased_at IS NULL) AND (new.erased_at IS NOT NULL))) EXECUTE FUNCTION public.erase_text_of_intent();
+
+CREATE TRIGGER label_intents_keep_direction AFTER UPDATE OF erased_at ON public.label_intents FOR EACH ROW WHEN (((old.request ->> 'return'::text) = 'true'::text)) EXECUTE FUNCTION public.keep_direction();
+
 CREATE TRIGGER label_intents_keep_other_payer AFTER UPDATE OF erased_at ON public.label_intents FOR EACH ROW WHEN (((old.request ->> 'billing'::text) IS NOT NULL)) EXECUTE FUNCTION public.keep_other_payer();
+
+CREATE TRIGGER label_intents_next_version AFTER INSERT ON public.label_intents FOR EACH ROW WHEN ((new.label_version > 1)) EXECUTE FUNCTION public.record_parcel_change();
 
 CREATE TRIGGER label_intents_not_archived AFTER INSERT ON public.label_intents REFERENCING NEW TABLE AS inserted FOR EACH STATEMENT EXECUTE FUNCTION public.refuse_archived_duplicates();
 
 CREATE TRIGGER label_intents_overlap BEFORE INSERT ON public.label_intents FOR EACH ROW WHEN (((new.parcel_no > 1) OR (new.label_version > 1) OR (new.pieces > 1))) EXECUTE FUNCTION public.skip_overlapping_intent();
 
+CREATE TRIGGER label_intents_version_ended AFTER UPDATE OF finished_at ON public.label_intents FOR EACH ROW WHEN (((new.label_version > 1) AND (new.finished_at IS NOT NULL))) EXECUTE FUNCTION public.record_parcel_change();
+
+CREATE TRIGGER label_tracking_changed AFTER UPDATE ON public.label_tracking FOR EACH ROW WHEN ((((old.state = 'scanned'::text) IS DISTINCT FROM (new.state = 'scanned'::text)) OR (old.status IS DISTINCT FROM new.status))) EXECUTE FUNCTION public.record_label_change();
+
 CREATE TRIGGER labels_clear_search AFTER UPDATE OF custom_reference, tracking_no ON public.labels FOR EACH ROW WHEN (((old.custom_reference <> new.custom_reference) OR (old.tracking_no <> new.tracking_no))) EXECUTE FUNCTION public.clear_order_search();
+
+CREATE TRIGGER labels_drop_text BEFORE UPDATE OF void_message ON public.labels FOR EACH ROW WHEN ((new.void_message <> ''::text)) EXECUTE FUNCTION public.drop_text_of_erased('void_message');
 
 CREATE TRIGGER labels_forms_due AFTER UPDATE OF document_state ON public.labels FOR EACH ROW WHEN ((new.forms_due AND (old.document_state = 'due'::text) AND (new.document_state = 'stored'::text))) EXECUTE FUNCTION public.refuse_missing_forms();
 
+CREATE TRIGGER labels_parcel_changed AFTER UPDATE OF void_state, held, confirmed_version ON public.labels FOR EACH ROW WHEN ((((old.void_state IS DISTINCT FROM new.void_state) OR (old.held IS DISTINCT FROM new.held)) OR (old.confirmed_version IS DISTINCT FROM new.confirmed_version))) EXECUTE FUNCTION public.record_parcel_change();
+
+CREATE TRIGGER labels_pass_hold AFTER INSERT OR UPDATE OF discarded ON public.labels FOR EACH ROW WHEN (((new.label_version > 1) AND (new.discarded IS NULL))) EXECUTE FUNCTION public.pass_hold();
+
 CREATE TRIGGER labels_pieces BEFORE UPDATE OF document_state, void_state ON public.labels FOR EACH ROW WHEN (((old.pieces > 1) AND (((old.document_state = 'due'::text) AND (new.document_state <> 'due'::text)) OR ((old.void_state = 'requested'::text) AND (new.void_state = 'refused'::text))) AND (COALESCE((NULLIF(current_setting('waybill.worker_schema'::text, true), ''::text))::integer, 0) < 42))) EXECUTE FUNCTION public.refuse_unknown_pieces();
+
+CREATE TRIGGER labels_return_hold AFTER UPDATE OF void_state ON public.labels FOR EACH ROW WHEN ((new.held AND new.held_by_operator AND (old.void_state = ANY (ARRAY['none'::text, 'refused'::text])) AND (new.void_state <> ALL (ARRAY['none'::text, 'refused'::text])))) EXECUTE FUNCTION public.return_hold();
+
+CREATE TRIGGER labels_revised AFTER UPDATE OF revision ON public.labels FOR EACH ROW WHEN (((old.revision <> new.revision) AND ((old.void_state = new.void_state) AND (old.held = new.held)))) EXECUTE FUNCTION public.record_label_change();
+
+CREATE TRIGGER labels_stored_late AFTER INSERT ON public.labels FOR EACH ROW WHEN (((new.learned_by <> 'call'::text) OR (abs(date_part('epoch'::text, (clock_timestamp() - new.bought_at))) > (2)::double precision))) EXECUTE FUNCTION public.record_label_change();
+
+CREATE TRIGGER labels_take_their_changes AFTER DELETE ON public.labels REFERENCING OLD TABLE AS gone FOR EACH STATEMENT EXECUTE FUNCTION public.delete_label_changes();
 
 CREATE TRIGGER number_month_close BEFORE INSERT ON public.month_closes FOR EACH ROW EXECUTE FUNCTION public.number_month_close();
 
@@ -2145,6 +2203,19 @@ BEGIN
     RETURN NULL;
 END $function$;
 
+CREATE OR REPLACE FUNCTION public.delete_label_changes()
+ RETURNS trigger
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+ SET search_path TO 'public', 'pg_temp'
+AS $function$
+BEGIN
+    DELETE FROM label_changes WHERE label_id = ANY (ARRAY(SELECT label_id FROM gone));
+    RETURN NULL;
+END $function$;
+
 CREATE OR REPLACE FUNCTION public.delete_lines_of_invoices()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -2162,6 +2233,44 @@ CREATE OR REPLACE FUNCTION public.document_store_id(object_key text)
  LANGUAGE sql
  IMMUTABLE PARALLEL SAFE
 AS $function$ SELECT substring(object_key FROM '\.s([0-9]{1,9})$')::integer $function$;
+
+CREATE OR REPLACE FUNCTION public.drop_text_of_erased()
+ RETURNS trigger
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+ SET search_path TO 'public', 'pg_temp'
+AS $function$
+BEGIN
+    IF (SELECT erased_at IS NOT NULL FROM label_intents WHERE intent_id = NEW.intent_id) THEN
+        RETURN jsonb_populate_record(NEW, jsonb_build_object(TG_ARGV[0], ''));
+    END IF;
+    RETURN NEW;
+END $function$;
+
+CREATE OR REPLACE FUNCTION public.erase_carrier_text(i label_intents)
+ RETURNS void
+ LANGUAGE plpgsql
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+AS $function$
+BEGIN
+    IF i.carrier_message <> '' THEN
+        -- The result equals the response that is rebuilt from the intent once its key has expired.
+        UPDATE idempotency_keys
+        SET response_body = convert_to(regexp_replace(convert_from(response_body, 'UTF8'), ',"carrier_message":"(?:[^"\\]|\\.)*"', ''), 'UTF8')
+        WHERE caller_id = i.caller_id AND idem_key = i.idem_key;
+        UPDATE label_intents SET carrier_message = NULL WHERE intent_id = i.intent_id;
+    END IF;
+    UPDATE labels SET void_message = '', revision = revision + 1 WHERE intent_id = i.intent_id AND void_message <> '';
+    -- An entry with an actor has that person's reason, which belongs to the audit log.
+    UPDATE carrier_calls SET carrier_message = '' WHERE intent_id = i.intent_id AND actor IS NULL AND carrier_message <> '';
+    UPDATE unreadable_responses SET excerpt = '' WHERE intent_id = i.intent_id;
+    UPDATE manifest_batches AS b SET carrier_message = ''
+    WHERE carrier = i.carrier AND carrier_message <> '' AND ship_date BETWEEN i.created_at::date - 1 AND i.finished_at::date + 14
+        AND EXISTS (SELECT FROM manifest_labels WHERE (manifest_id, caller_id, label_id) = (b.manifest_id, i.caller_id, i.label_id) OFFSET 0);
+END $function$;
 
 CREATE OR REPLACE FUNCTION public.erase_intent_metadata()
  RETURNS trigger
@@ -2197,6 +2306,17 @@ BEGIN
 END
 $function$;
 
+CREATE OR REPLACE FUNCTION public.erase_text_of_intent()
+ RETURNS trigger
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'public', 'pg_temp'
+AS $function$
+BEGIN
+    PERFORM erase_carrier_text(NEW);
+    RETURN NULL;
+END $function$;
+
 CREATE OR REPLACE FUNCTION public.erase_tracking_histories()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -2213,6 +2333,48 @@ BEGIN
         FROM jsonb_array_elements(histories) WITH ORDINALITY AS pieces (history, n)
     )
     WHERE label_id = ANY (ARRAY(SELECT label_id FROM labels WHERE intent_id = NEW.intent_id));
+    RETURN NULL;
+END $function$;
+
+CREATE OR REPLACE FUNCTION public.inherit_hold(label uuid, from_version integer)
+ RETURNS void
+ LANGUAGE plpgsql
+ STRICT
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+AS $function$
+BEGIN
+    WITH inherited AS (
+        UPDATE labels
+        SET held = true, held_by_operator = true, confirmed_version = coalesce(confirmed_version, label_version), revision = revision + (NOT held)::integer
+        WHERE label_id = label RETURNING intent_id
+    )
+    INSERT INTO audit_log (actor, action, subject, reason)
+    SELECT 'waybill', 'intent.hold', intent_id::text, 'An operator put version ' || from_version || ' on hold.' FROM inherited;
+END $function$;
+
+CREATE OR REPLACE FUNCTION public.is_return(intent uuid)
+ RETURNS boolean
+ LANGUAGE plpgsql
+ STABLE SECURITY DEFINER
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+ SET search_path TO 'public', 'pg_temp'
+AS $function$
+BEGIN
+    RETURN coalesce(
+        (SELECT (request ->> 'return' = 'true') IS TRUE FROM label_intents WHERE intent_id = intent AND erased_at IS NULL),
+        EXISTS (SELECT FROM erased_returns WHERE intent_id = intent));
+END $function$;
+
+CREATE OR REPLACE FUNCTION public.keep_direction()
+ RETURNS trigger
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'public', 'pg_temp'
+AS $function$
+BEGIN
+    INSERT INTO erased_returns VALUES (NEW.intent_id) ON CONFLICT DO NOTHING;
     RETURN NULL;
 END $function$;
 
@@ -2252,6 +2414,45 @@ BEGIN
 END
 $function$;
 
+CREATE OR REPLACE FUNCTION public.other_versions(intent uuid, order_number bigint, order_name text, shop_name text, first_parcel bigint, parcels integer, version integer)
+ RETURNS TABLE(intent_id uuid, label_id uuid, label_version integer, parcel_no integer, pieces smallint, state text, held boolean, confirmed boolean)
+ LANGUAGE plpgsql
+ STABLE ROWS 1
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+ SET plan_cache_mode TO 'force_generic_plan'
+AS $function$
+#variable_conflict use_column
+BEGIN
+    RETURN QUERY
+    WITH versions AS NOT MATERIALIZED (
+        SELECT order_id, order_text, shop, intent_id, label_id, label_version, parcel_no, pieces,
+            CASE WHEN discarded IS NOT NULL THEN NULL WHEN void_state IN ('none', 'refused') THEN 'live' ELSE 'withdrawn' END AS state,
+            held, confirmed_version IS NOT NULL AS confirmed
+        FROM labels
+        UNION ALL
+        SELECT order_id, order_text, shop, intent_id, NULL, label_version, parcel_no, pieces,
+            CASE WHEN state = 'purchased' THEN NULL WHEN cancelled_by IS NOT NULL THEN 'cancelled' WHEN finished_at IS NULL THEN 'buying' ELSE 'failed' END,
+            false, false
+        FROM label_intents
+        UNION ALL
+        SELECT order_id, order_text, shop, intent_id, label_id, label_version, parcel_no, pieces,
+            CASE
+                WHEN lost_no > 0 THEN NULL WHEN end_reason = 'cancelled' THEN 'cancelled' WHEN label_id IS NULL OR discarded IS NOT NULL THEN 'failed'
+                WHEN voided_at IS NULL THEN 'live' ELSE 'withdrawn'
+            END, false, false
+        FROM archived_orders
+    )
+    SELECT intent_id, label_id, label_version, parcel_no, pieces, state, held, confirmed
+    FROM (
+        SELECT * FROM versions WHERE order_id = order_number
+        UNION ALL
+        SELECT * FROM versions WHERE order_text = order_name AND shop = shop_name
+    ) AS v
+    WHERE parcel_no > first_parcel - 40 AND parcel_no < first_parcel + parcels AND pieces > first_parcel - parcel_no
+        AND label_version <> version AND state IS NOT NULL AND is_return(intent_id) = is_return(intent);
+END $function$;
+
 CREATE OR REPLACE FUNCTION public.overlapping_intent(caller text, order_number bigint, order_name text, shop_name text, first_parcel bigint, parcels integer, version integer)
  RETURNS uuid
  LANGUAGE plpgsql
@@ -2288,11 +2489,79 @@ AS $function$
     SELECT hashtext(coalesce(order_name, order_number::text)) & 63
 $function$;
 
+CREATE OR REPLACE FUNCTION public.pass_hold()
+ RETURNS trigger
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+ SET search_path TO 'public', 'pg_temp'
+AS $function$
+BEGIN
+    PERFORM FROM labels WHERE label_id = ANY (ARRAY(
+        SELECT v.label_id FROM other_versions(NEW.intent_id, NEW.order_id, NEW.order_text, NEW.shop, NEW.parcel_no, NEW.pieces, NEW.label_version) AS v
+        WHERE v.label_version < NEW.label_version
+    )) ORDER BY label_id FOR NO KEY UPDATE;
+    PERFORM inherit_hold(NEW.label_id, max(label_version) FILTER (WHERE held AND held_by_operator))
+    FROM labels WHERE label_id = ANY (ARRAY(SELECT unnest(previous_labels(NEW.intent_id))));
+    RETURN NULL;
+END $function$;
+
+CREATE OR REPLACE FUNCTION public.previous_labels(intent uuid)
+ RETURNS uuid[]
+ LANGUAGE plpgsql
+ STABLE
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+AS $function$
+BEGIN
+    RETURN ARRAY(
+        WITH earlier AS (
+            SELECT v.* FROM label_intents AS i, other_versions(i.intent_id, i.order_id, i.order_text, i.shop, i.parcel_no, i.pieces, i.label_version) AS v
+            WHERE i.intent_id = intent AND v.label_version < i.label_version AND v.state IN ('live', 'withdrawn')
+        )
+        SELECT e.label_id FROM earlier AS e
+        WHERE NOT EXISTS (
+            SELECT FROM earlier AS n
+            WHERE n.label_version > e.label_version AND n.parcel_no - e.parcel_no < e.pieces AND e.parcel_no - n.parcel_no < n.pieces
+                AND n.state IN ('live', e.state)
+        )
+    );
+END $function$;
+
 CREATE OR REPLACE FUNCTION public.reconcile_key(id text)
  RETURNS text
  LANGUAGE sql
  IMMUTABLE PARALLEL SAFE
 AS $function$ SELECT coalesce(nullif(ltrim(upper(replace(replace(replace(replace(id COLLATE "C", '-', ''), ' ', ''), '.', ''), ',', '')), '0'), ''), left(id, 1)) $function$;
+
+CREATE OR REPLACE FUNCTION public.record_label_change()
+ RETURNS trigger
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'public', 'pg_temp'
+AS $function$
+BEGIN
+    INSERT INTO label_changes (label_id, caller_id) VALUES (NEW.label_id, NEW.caller_id);
+    RETURN NULL;
+END $function$;
+
+CREATE OR REPLACE FUNCTION public.record_parcel_change()
+ RETURNS trigger
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+ SET search_path TO 'public', 'pg_temp'
+AS $function$
+BEGIN
+    INSERT INTO label_changes (label_id, caller_id)
+    SELECT label_id, caller_id FROM labels WHERE intent_id = ANY (NEW.intent_id || ARRAY(
+        SELECT v.intent_id FROM label_intents AS i, other_versions(i.intent_id, i.order_id, i.order_text, i.shop, i.parcel_no, i.pieces, i.label_version) AS v
+        WHERE i.intent_id = NEW.intent_id
+    ));
+    RETURN NULL;
+END $function$;
 
 CREATE OR REPLACE FUNCTION public.redirect_object_deletion()
  RETURNS trigger
@@ -2369,6 +2638,20 @@ CREATE OR REPLACE FUNCTION public.release_0_4_retired_at()
  LANGUAGE sql
  STABLE SECURITY DEFINER
 RETURN (SELECT m.applied_at FROM schema_migrations m WHERE (m.version = 75));
+
+CREATE OR REPLACE FUNCTION public.return_hold()
+ RETURNS trigger
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'public', 'pg_temp'
+AS $function$
+BEGIN
+    PERFORM inherit_hold(label_id, NEW.label_version) FROM (
+        SELECT * FROM other_versions(NEW.intent_id, NEW.order_id, NEW.order_text, NEW.shop, NEW.parcel_no, NEW.pieces, NEW.label_version)
+        WHERE state = 'live' ORDER BY label_version DESC LIMIT 1
+    ) AS latest WHERE label_version < NEW.label_version;
+    RETURN NULL;
+END $function$;
 
 CREATE OR REPLACE FUNCTION public.skip_overlapping_intent()
  RETURNS trigger

@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"strings"
 	"testing"
 	"time"
 
@@ -108,6 +109,9 @@ func TestArchivedOrdersReadAsBefore(t *testing.T) {
 	m.buyShipment(order(func(*Submission) {}))
 	m.cancel(m.accept(order(func(*Submission) {})).IntentID)
 	saved := replays(m.testBundle, subs)
+	for i := range saved { // Erasure removes the carrier's text.
+		saved[i] = strings.Replace(saved[i], `,"carrier_message":"no such street"`, "", 1)
+	}
 
 	m.exec(archivetest.Backdate)
 	m.exec(`DELETE FROM idempotency_keys`)

@@ -41,7 +41,9 @@ func TestAudit(t *testing.T) {
 			_, err = b.box.Cancel(t.Context(), "fulfilment", label.IntentID, actor)
 			require.NoError(t, err)
 		}
-		require.Equal(t, []string{"ada|intent.cancel|" + pending.String() + "|", "ada|intent.void|" + label.IntentID.String() + "|"}, b.auditLog())
+		require.Equal(t, []string{
+			"ada|intent.cancel|" + pending.String() + "|", "ada|intent.void|" + label.IntentID.String() + "|", "ada|intent.cancel|" + label.IntentID.String() + "|",
+		}, b.auditLog())
 	})
 
 	t.Run("NothingChangesWithoutItsEntry", func(t *testing.T) {

@@ -342,3 +342,23 @@ func TestAutomaticVoidsAmidChanges(t *testing.T) {
 		})
 	}
 }
+
+func TestACancellationTracksItsLabelBeforeTheVoid(t *testing.T) {
+	t.Parallel()
+	b := setupHistories(t, keyed, 2, func(*Tracking) {})
+	left, stayed := b.buyWith(), b.buyWith()
+	b.run()
+	b.history.add(left.TrackingNo, carrier.EventInTransit)
+	for _, l := range []Label{left, stayed} {
+		b.cancel(l.IntentID)
+		require.Equal(t, VoidRequested, b.current(l).VoidState)
+		require.NoError(t, b.sendVoid(t.Context(), l))
+	}
+	require.Equal(t, []string{VoidNone, VoidVoided}, []string{b.current(left).VoidState, b.current(stayed).VoidState})
+	require.Equal(t, "scanned", b.intent(left.IntentID).LastReason)
+	require.Empty(t, b.unused(ownScope, UnusedFilter{}))
+
+	b.change(left, Change{Void: true})
+	require.NoError(t, b.sendVoid(t.Context(), left))
+	require.Equal(t, VoidVoided, b.current(left).VoidState, "a deliberate void is sent")
+}

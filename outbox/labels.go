@@ -46,5 +46,9 @@ var (
 // The errors are ErrNotFound, also for another caller's label; ErrArchived; ErrRevised, which comes with the
 // unchanged label; and ErrUnavailable, after which the change may or may not have been made.
 func (o *Outbox) Revise(ctx context.Context, callerID string, id uuid.UUID, change Change, when Condition) (Label, error) {
-	return revise.Service{Txn: o.txn, River: o.river, Conns: o.changes, Reader: o.Reader}.Revise(ctx, callerID, id, change, when)
+	return o.revisions().Revise(ctx, callerID, id, change, when)
+}
+
+func (o *Outbox) revisions() revise.Service {
+	return revise.Service{Txn: o.txn, River: o.river, Conns: o.changes, Reader: o.Reader}
 }

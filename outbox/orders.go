@@ -96,11 +96,12 @@ func (o *Outbox) MayOrderSubmission(ctx context.Context, s Submission) error {
 //   - With no call open, the intent is rejected at once, and the next label version may be ordered.
 //   - With a call open, the intent stays unfinished until that call is resolved. It is then rejected,
 //     and a label that was sold is discarded and voided.
-//   - A purchased intent stays purchased, and its label's void is requested.
+//   - A purchased intent stays purchased, and its label's void is requested. If the carrier has scanned the label, it stays valid,
+//     and LastReason is "scanned".
 //   - An intent that has ended without a label keeps its result. The console stops listing its parcel as without a label.
 //
-// The actor is recorded in the timeline, and in the audit log unless [WithActor] gives another. The errors
-// are ErrNotFound and ErrUnavailable.
+// The actor is recorded in the timeline, and in the audit log unless [WithActor] gives another. An actor other than the caller
+// counts as an operator. The errors are ErrNotFound and ErrUnavailable.
 func (o *Outbox) Cancel(ctx context.Context, callerID string, id uuid.UUID, actor string) (Intent, error) {
 	if _, err := o.Intent(ctx, callerID, id); err != nil {
 		return Intent{}, err
@@ -117,10 +118,16 @@ func (o *Outbox) Cancel(ctx context.Context, callerID string, id uuid.UUID, acto
 		return Intent{}, err
 	}
 	cancelled, err := o.Intent(ctx, callerID, id)
-	if err == nil && cancelled.State == Purchased {
-		_, err = o.Revise(ctx, callerID, cancelled.LabelID, Change{Void: true}, nil)
-	} else if err == nil && !cancelled.CancelRequested {
+	switch {
+	case err == nil && cancelled.State == Purchased:
+		err = o.revisions().Cancel(ctx, callerID, cancelled.LabelID, actor)
+	case err == nil && !cancelled.CancelRequested:
 		err = o.intents.Abandon(ctx, id, actor)
+	default:
+		return cancelled, err
 	}
-	return cancelled, err
+	if err != nil {
+		return cancelled, err
+	}
+	return o.Intent(ctx, callerID, id)
 }

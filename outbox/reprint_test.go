@@ -29,6 +29,14 @@ func (v *voiding) buyReprint(of Submission) uuid.UUID {
 	return a.IntentID
 }
 
+// requireUntouched allows a label to differ only in what it says about its other versions.
+func (v *voiding) requireUntouched(was Label) {
+	v.t.Helper()
+	now := v.now(was.ID)
+	was.Standing = now.Standing
+	require.Equal(v.t, was, now)
+}
+
 func (v *voiding) now(id uuid.UUID) Label { return v.label(v.order.CallerID, id) }
 
 func TestReprintVoidsThePreviousLabel(t *testing.T) {
@@ -40,7 +48,7 @@ func TestReprintVoidsThePreviousLabel(t *testing.T) {
 		v.carrier.will(reply{answer: notBought}, reply{answer: unknown})
 		again := v.accept(reprintOf(v.order))
 		requireUntouched := func() {
-			require.Equal(t, was, v.now(was.ID))
+			v.requireUntouched(was)
 			require.Zero(t, v.count(voidJobs))
 		}
 		v.carrier.onCall = requireUntouched
@@ -65,7 +73,7 @@ func TestReprintVoidsThePreviousLabel(t *testing.T) {
 		v.carrier.will(reply{answer: rejected})
 		refused := reprintOf(v.order)
 		require.NoError(t, v.testBundle.work(v.accept(refused).IntentID))
-		require.Equal(t, was, v.now(was.ID))
+		v.requireUntouched(was)
 
 		// The next one replaces the label that there is, and not the version before, which has none.
 		v.buyReprint(refused)
@@ -98,7 +106,7 @@ func TestReprintVoidsThePreviousLabel(t *testing.T) {
 		s := reprintOf(v.order)
 		s.VoidPrevious = false
 		require.NoError(t, v.testBundle.work(v.accept(s).IntentID))
-		require.Equal(t, was, v.now(was.ID))
+		v.requireUntouched(was)
 		require.Zero(t, v.count(voidJobs))
 	})
 
@@ -181,7 +189,7 @@ func TestReprintVoidsThePreviousLabel(t *testing.T) {
 		require.NoError(t, v.testBundle.work(again))
 		require.Equal(t, InDoubt, v.row(again).State, "what cannot be stored is kept as evidence")
 		require.Equal(t, 1, v.count(`SELECT count(*) FROM labels`), "and not without the void")
-		require.Equal(t, was, v.now(was.ID))
+		v.requireUntouched(was)
 		require.Zero(t, v.count(`SELECT count(*) FROM labels WHERE replaced_at IS NOT NULL`))
 	})
 
@@ -191,7 +199,7 @@ func TestReprintVoidsThePreviousLabel(t *testing.T) {
 		theirs := reprintOf(v.order)
 		theirs.CallerID = "returns" // The API refuses it, by MayOrder.
 		require.NoError(t, v.testBundle.work(v.accept(theirs).IntentID))
-		require.Equal(t, was, v.now(was.ID))
+		v.requireUntouched(was)
 	})
 }
 

@@ -40,7 +40,7 @@ func TestRevise(t *testing.T) {
 		saved := b.accept(s)
 		now, err := b.box.Revise(t.Context(), s.CallerID, was.ID, Change{Held: new(true), WeightG: new(int64(7))}, nil)
 		require.NoError(t, err)
-		was.Held, was.WeightG, was.Revision = true, 7, FirstRevision+1
+		was.Held, was.WeightG, was.Revision, was.Standing.Obstacles = true, 7, FirstRevision+1, "held"
 		require.Equal(t, was, now)
 		require.Equal(t, was, b.label(s.CallerID, was.ID))
 		require.Equal(t, saved, b.accept(s))
@@ -162,6 +162,7 @@ func TestReviseProperty(t *testing.T) {
 			now := history[len(history)-1]
 			wanted := now
 			wanted.Held, wanted.Note = *cmp.Or(change.Held, &now.Held), *cmp.Or(change.Note, &now.Note)
+			wanted.Standing.Obstacles = map[bool]string{true: "held"}[wanted.Held]
 			got, err := b.box.Revise(context.Background(), s.CallerID, label.ID, change, when)
 			switch {
 			case when != nil && when[0] != now.Revision && (wanted != now || when[0] < 1 || when[0] > now.Revision):

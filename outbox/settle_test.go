@@ -32,7 +32,7 @@ func TestTheLabelBeforeIsNotTheReprints(t *testing.T) {
 				IntentID: id, Verdict: VerdictBought, Account: spelled.account, Label: &label, Actor: "ops", Why: "the portal",
 			}
 			require.ErrorIs(t, v.box.Settle(t.Context(), s), ErrLabelKnown)
-			require.Equal(t, was, v.now(was.ID))
+			v.requireUntouched(was)
 			require.Equal(t, InDoubt, v.row(id).State)
 		})
 	}

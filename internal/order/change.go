@@ -13,8 +13,8 @@ import (
 	"waybill/outbox"
 )
 
-// Cancel withdraws an order. A caller's cancellation of a purchased order voids its label. An operator, whose scope is
-// all callers, gets [outbox.ErrRevised] instead, because the label may already be on a parcel.
+// Cancel withdraws an order. A caller's cancellation of a purchased order voids its label, unless that is scanned. An operator,
+// whose scope is all callers, gets [outbox.ErrRevised] instead, because the label may already be on a parcel.
 func (s *Service) Cancel(ctx context.Context, scope outbox.Scope, id uuid.UUID, actor string) (outbox.Intent, error) {
 	if scope.All {
 		intent, err := s.Outbox.AnyIntent(ctx, id)
@@ -34,7 +34,7 @@ func (s *Service) Revise(ctx context.Context, scope outbox.Scope, id uuid.UUID, 
 		if err != nil || when != nil && !slices.Contains(when, label.Revision) {
 			return label, cmp.Or(err, outbox.ErrRevised)
 		}
-		scope.CallerID = label.CallerID
+		ctx, scope.CallerID = audit.AsOperator(ctx), label.CallerID
 	}
 	return s.Outbox.Revise(ctx, scope.CallerID, id, change, when)
 }

@@ -51,11 +51,11 @@ func (r Result) Err() error {
 	case outbox.KeyReused:
 		refused = problem.Refuse(problem.IdempotencyKeyReused,
 			"This key belongs permanently to an order with a different body. Nothing was stored. Check intent_id first, "+
-				"because its label may be bought. For a replacement, send the next label_version with a new key.")
+				"because its label may be bought. For a replacement or a return label, send the next label_version with a new key.")
 	case outbox.ParcelLabelled:
 		refused = problem.Refuse(problem.ParcelAlreadyLabelled,
 			"This order, parcel and version were already ordered with another key. "+
-				"For a replacement, the same caller must send the next label_version.")
+				"For a replacement or a return label, the same caller must send the next label_version.")
 		if r.OtherShipment {
 			refused.Document.Detail = "A parcel of this order was already ordered with other pieces. To replace a multi-piece label, " +
 				"send all of its pieces with the next label_version. To group the parcels differently, first void their labels and wait " +

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json/v2"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/google/uuid"
@@ -56,13 +57,18 @@ type Parcel struct {
 	// Position is the label's number in its wave, from 1.
 	Position int
 
-	// Cautions holds the codes of [cautionsSQL]. HasForms is true if paperwork must travel with the parcel.
-	Cautions []string
-	HasForms bool
+	// Confirmations are the reasons why the label waits for a supervisor. Cautions has these, the codes of [cautionsSQL], and the
+	// status if that is cancelled or being_replaced.
+	Confirmations, Cautions []string
+
+	// LiveVersions are the intents of the parcel's other live labels.
+	LiveVersions []uuid.UUID
+
+	// HasForms is true if paperwork must travel with the parcel.
+	HasForms, HeldByOperator, Return bool
 
 	// Customer is the recipient, or the sender of a return. It is empty unless personal data was asked for.
 	Customer carrier.Address `db:"-"`
-	Return   bool            `db:"-"`
 }
 
 // Printed reports whether printing the label would be a reprint.
@@ -71,9 +77,8 @@ func (p Parcel) Printed() bool { return p.PrintedAt != nil || p.Scanned }
 // ValidVersions returns the earlier and the later versions of p whose labels nobody has voided, among the parcels of its order.
 func (p Parcel) ValidVersions(order []Parcel) (earlier, later []Parcel) {
 	for _, v := range order {
-		sameParcel := v.ParcelNo < p.ParcelNo+p.Pieces && p.ParcelNo < v.ParcelNo+v.Pieces
 		switch {
-		case !sameParcel || v.Purchase != "purchased" && v.Purchase != "void_refused":
+		case !slices.Contains(p.LiveVersions, v.ID):
 		case v.Version < p.Version:
 			earlier = append(earlier, v)
 		case v.Version > p.Version:
@@ -117,7 +122,9 @@ func (s Store) Load(ctx context.Context, ids []uuid.UUID, personal bool) ([]Parc
 			coalesce(CASE WHEN $2 THEN i.carrier_message END, '') AS carrier_message,
 			coalesce(scan.status, '') AS delivery, scan.state IS NOT NULL AS scanned,
 			coalesce(p.wave_no, 0) AS wave, p.printed_at, coalesce(p.printed_by, '') AS printed_by, coalesce(p.position, 0) AS position,
-			(l.label_format = 'zpl') IS TRUE AS zpl, `+cautionsSQL+` AS cautions,
+			(l.label_format = 'zpl') IS TRUE AS zpl, `+cautionsSQL+` AS cautions, (l.held AND l.held_by_operator) IS TRUE AS held_by_operator,
+			CASE WHEN scan.state IS NULL THEN `+shippable.ConfirmationsOf("l")+` END AS confirmations,
+			ARRAY(SELECT v.intent_id FROM `+shippable.Versions("i")+` WHERE v.state = 'live') AS live_versions, is_return(i.intent_id) AS return,
 			(l.forms_due OR l.warning = $3) IS TRUE OR EXISTS (SELECT FROM label_forms WHERE label_id = l.label_id AND kind <> ALL ($4) OFFSET 0) AS has_forms,
 			i.settled_by IS NOT DISTINCT FROM 'person' AS manual,
 			coalesce(CASE WHEN i.state = 'in_doubt' THEN (
@@ -137,7 +144,11 @@ func (s Store) Load(ctx context.Context, ids []uuid.UUID, personal bool) ([]Parc
 			Request []byte
 		}](row)
 		shipment := parseSearchable(p.Request)
-		p.Customer, p.Return = shipment.customer(), shipment.Return
+		p.Customer = shipment.customer()
+		p.Cautions = slices.Concat(p.Confirmations, p.Cautions)
+		if p.End == "" && (p.Status == string(shippable.Cancelled) || p.Status == string(shippable.BeingReplaced)) {
+			p.Cautions = []string{p.Status}
+		}
 		return p.Parcel, err
 	})
 }

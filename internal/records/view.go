@@ -24,6 +24,8 @@ const (
 	Delivered         View = "delivered"
 	Exceptions        View = "exceptions"
 	Stalled           View = "stalled"
+	ToPull            View = "to_pull"
+	Unconfirmed       View = "unconfirmed"
 
 	// These views select purchases and voids, whatever has become of their parcels.
 	Purchased    View = "purchased"
@@ -77,8 +79,10 @@ var views = map[View]viewSQL{
 	Delivered:         {statusIs("delivered"), tracked(`status = 'delivered'`)},
 	Exceptions:        {statusIs("exception", "returned"), tracked(`status IN ('exception', 'returned')`)},
 	Stalled:           {statusIs("stalled"), tracked(`stalled`)},
+	ToPull:            {labelIs(ToPullSQL), intentsOf(recentlyStopped)},
+	Unconfirmed:       {labelIs(UnconfirmedSQL), intentsOf(mayBeUnconfirmed)},
 
-	Purchased:    {condition: `i.state = 'purchased' AND ` + labelIs(`label_id = i.label_id AND `+shippable.Condition("l"))},
+	Purchased:    {condition: `i.state = 'purchased' AND ` + labelIs(`label_id = i.label_id AND NOT `+shippable.Stopped("l"))},
 	Unsuccessful: {`i.end_reason IS NOT NULL`, intents + ` WHERE end_reason IS NOT NULL`},
 	Unvoided:     {labelIs(unvoided), intentsOf(`SELECT intent_id FROM ` + unvoidedLabels)},
 	Voiding:      {labelIs(voiding), intentsOf(`SELECT intent_id FROM labels WHERE ` + voiding)},

@@ -82,17 +82,18 @@ test('a supervisor and a support desk work through a day', async (t) => {
   assert.ok(files[1].endsWith(again));
   assert.equal(ordersIn(again).length, 10);
 
-  // FedEx closes the whole day, so the replaced label must be voided and the other hold released first.
+  // FedEx closes the whole day, so the replaced label must be voided and the other holds released first.
+  // The replacement has inherited its hold.
   await createManifest('fedex');
   for (const text of ['Holds prevent this manifest', 'The customer called', 'Void this label instead']) await see(text);
   await inspect('day-holds');
-  await link(`D-${REPLACED}`).click();
+  await page.getByRole('row').filter({ hasText: 'Void this label instead' }).getByRole('link').click();
   await confirm('Void label', 'Confirm void', 'Void requested.');
   await createManifest('fedex');
-  await field(`Select order D-${HELD}`).check();
+  for (const n of [HELD, REPLACED]) await field(`Select order D-${n}`).check();
   await field('Reason').fill('The customer confirmed');
   await button('Release selected').click();
-  for (const text of ['Released 1 label.', 'not printed yet']) await see(text);
+  for (const text of ['Released 2 labels.', 'not printed yet']) await see(text);
   await inspect('day-end');
   await buy(1151, 1198);
   trackingNos.set(1199, (await app.order({ ...order(1199), ...EXPORT }, 25)).tracking_no);
@@ -128,6 +129,29 @@ test('a supervisor and a support desk work through a day', async (t) => {
     }
     assert.equal(remaining(), '0', account);
   }
+
+  // Two corrected labels are printed and then voided. Their boxes must be pulled, and the first labels wait for the supervisor.
+  await buy(3001, 3002);
+  const corrections = await Promise.all([3001, 3002].map((n) => app.order({ ...order(n), label_version: 2 }, 25)));
+  await printWave();
+  for (const label of corrections) {
+    await search(label.tracking_no);
+    await confirm('Void label', 'Confirm void', 'Void requested.');
+  }
+  await link('Overview').click();
+  await see('2 parcels waiting for confirmation');
+  await inspect('day-stopped-overview');
+  await page.getByRole('listitem').filter({ hasText: '2 parcels to pull' }).getByRole('link').click();
+  assert.deepEqual((await page.locator('#to_pull code').allInnerTexts()).sort(), corrections.map((label) => label.tracking_no).sort());
+  await inspect('day-stopped');
+  for (const [list, action, notice] of [['#to_pull', 'Mark as pulled', '2 labels marked as pulled.'], ['#unconfirmed', 'Confirm selected', '2 labels confirmed.']]) {
+    await page.locator(list).getByLabel('Select all').check();
+    await button(action).click();
+    await see(notice);
+    assert.equal(await page.locator(list).count(), 0);
+  }
+  await printWave();
+  assert.deepEqual(ordersIn(files.at(-1)).sort(), [3001, 3002]);
 
   await signIn({ url: app.url, key: app.createKey('desk', 'support') });
   await search(`Buyer${SCANNED}@example.com`);

@@ -4,6 +4,7 @@ package compat
 
 import (
 	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -38,6 +39,9 @@ func testArchive(t *testing.T, released string) {
 	sim.takeCalls()
 
 	s.upgrade()
+	asReleased, erased := h.replays[rejected], h.replays[rejected]
+	erased.body = strings.Replace(erased.body, `,"carrier_message":"No delivery to this address."`, "", 1) // An archived order is erased.
+	h.replays[rejected] = erased
 	h.requireUnchanged(s)
 	otherKey, secondPiece := order{"other-key", bought.with("weight_g", "1").body}, order{"second-piece", simKind.order(2).with("parcel_no", "2").body}
 	for _, o := range []order{otherKey, secondPiece} {
@@ -57,6 +61,7 @@ func testArchive(t *testing.T, released string) {
 	h.requireUnchanged(s)
 	if isPrevious(t, released) {
 		s.restart(released)
+		h.replays[rejected] = asReleased
 		h.requireUnchanged(s)
 	}
 }

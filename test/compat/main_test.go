@@ -72,6 +72,7 @@ func TestReleases(t *testing.T) {
 			{"Metadata", testMetadata, "e7ae5a9f"},
 			{"ConnectorDeclaration", testConnectorDeclaration, "e7ae5a9f"},
 			{"WavesAndHolds", testWavesAndHolds, "7c22a901"},
+			{"StoppedParcels", testStoppedParcels, "7c22a901"},
 			{"ReviewAfterUpgrade", testReviewAfterUpgrade, "7c22a901"},
 			{"MisreadFileIsRequested", testMisreadFileIsRequested, "e7ae5a9f"},
 			{"RegulatedGoods", testRegulatedGoods, "7c22a901"},

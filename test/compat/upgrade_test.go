@@ -155,10 +155,12 @@ func (h history) requireUnchanged(s *stack) {
 	}
 }
 
-// addedFields matches the fields that release e7ae5a9f and its successor added to labels, forms and accounts. Every other byte must be the same.
+// addedFields matches the fields that release e7ae5a9f and its successors added to intents, labels, forms and accounts. Every other byte must be the same.
 var addedFields = []*regexp.Regexp{
 	regexp.MustCompile(`,"status":"(active|voiding|voided|discarded)"|,"service_name":"\w+"|,"copies":1\b`),
 	regexp.MustCompile(`,"tracking_url":"[^"]+"`),
+	regexp.MustCompile(`,"(do_not_ship|needs_confirmation)":\[[^]]+\]|,"(replaced_by|cancelled_by)":"[^"]+"`),
+	regexp.MustCompile(`,"return":true`),
 	// The current simulator declares these options, which an earlier release stores but does not offer.
 	regexp.MustCompile(`,"dangerous_goods","dry_ice","alcohol","return_address"`),
 }

@@ -12,6 +12,7 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 	"github.com/tidwall/gjson"
@@ -88,4 +89,34 @@ func testWavesAndHolds(t *testing.T, released string) {
 	}
 	c.submit(http.StatusOK, "/labels/release", fmt.Sprintf("item=%s&seen.%[1]s=2&why=Repacked", byOperator.field("label_id")))
 	require.Equal(t, []string{byOperator.field("tracking_no")}, nextWave())
+}
+
+// testStoppedParcels lets the released worker buy the next versions on the current schema. An operator's hold from before the upgrade
+// must pass on, a caller's must not, and changed_from must report what that worker has changed.
+func testStoppedParcels(t *testing.T, released string) {
+	s := newStack(t, released, startSimulator(t, simKind).carriersFile, "WAYBILL_CONSOLE=true")
+	s.restart(released)
+	buy := func(id, version int) response {
+		o := simKind.order(id)
+		return s.finish(order{fmt.Sprint(id, "v", version), fmt.Sprintf(`{"label_version": %d, %s`, version, o.body[1:])}, http.StatusCreated)
+	}
+	byOperator, byCaller := buy(1, 1), buy(2, 1)
+	s.signIn().submit(http.StatusOK, "/labels/"+byOperator.field("label_id")+"/hold", "seen=1&why=Damaged")
+	require.Equal(t, http.StatusOK, s.send(http.MethodPut, s.url+byCaller.location+"/hold", order{body: `{"on": true}`}).status)
+	s.query(`UPDATE labels SET void_state = 'refused', void_message = 'Not at 4417 N EXAMPLE AVE' RETURNING void_state`)
+	s.run(0, "api", "erase", "2", "--actor", "ops", "--why", "request")
+
+	require.NoError(t, s.command(current, "api", "migrate").Run())
+	require.Equal(t, []string{"1"}, s.query(`SELECT order_id::text FROM labels WHERE void_message <> ''`), "only the erased order loses its text")
+	since := time.Now().UTC().Format(time.RFC3339Nano)
+	held, free := buy(1, 2), buy(2, 2)
+
+	s.upgrade()
+	changed := s.send(http.MethodGet, s.url+"/v1/labels?changed_from="+since, order{}).body
+	field := func(label response, name string) string {
+		return gjson.Get(changed, `labels.#(label_id=="`+label.field("label_id")+`").`+name).String()
+	}
+	require.Equal(t, `["held"]`, field(held, "do_not_ship"))
+	require.Equal(t, `["earlier_held"]`, field(free, "needs_confirmation"))
+	require.Equal(t, free.field("label_id"), field(byCaller, "replaced_by"))
 }

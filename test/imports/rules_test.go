@@ -88,9 +88,9 @@ var rules = []rule{
 	},
 	{
 		packages: "internal/order/wave",
-		allow:    "carrier internal/operations/audit internal/order/printing internal/records",
+		allow:    "carrier internal/contract/shippable internal/operations/audit internal/order/printing internal/records",
 		deny:     "net/http",
-		why:      "waves print by a parcel's status, and change no label",
+		why:      "waves print what may be shipped, and neither buy nor void",
 	},
 	{
 		packages: "internal/finance",

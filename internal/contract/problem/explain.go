@@ -69,7 +69,7 @@ var explanations = map[Code]Explanation{
 	},
 	ParcelAlreadyLabelled: {
 		"This parcel and label version were already ordered with a different idempotency key. Nothing new was bought.",
-		"Read the existing order at `/v1/intents/{intent_id}`. To replace its label, order the next `label_version`. " +
+		"Read the existing order at `/v1/intents/{intent_id}`. To replace its label, or to add a return label, order the next `label_version`. " +
 			"If the response has no `intent_id`, another caller ordered the parcel; set `shop` if your order numbers overlap with theirs.",
 	},
 	LabelVersionConflict: {
@@ -129,10 +129,11 @@ var explanations = map[Code]Explanation{
 	CarrierRejected: {
 		"The order ended without a usable label, and `reason` says why. `refused`: the carrier refused the shipment. " +
 			"`over_price`: the price was above `max_cost_cents`. `paid_but_failed`: the carrier charged but could not produce the label. " +
-			"`cancelled`: you cancelled the order. `expired`: its `buy_by` time passed. " +
+			"`cancelled`: you or an operator cancelled the order, as the intent's `cancelled_by` shows. `expired`: its `buy_by` time passed. " +
 			"`superseded`: after a database restore, the parcel turned out to have a later version or another label.",
 		"This response is final, and every retry returns it again. Correct the order, using `carrier_message` if there is one, " +
-			"and send it as the next `label_version` with a new idempotency key. For `superseded`, repeat the parcel's latest order to get its label.",
+			"and send it as the next `label_version` with a new idempotency key. " +
+			"After `cancelled`, order again only if a person decides that the parcel should ship. For `superseded`, repeat the parcel's latest order to get its label.",
 	},
 	PreconditionRequired: {
 		"Changing a label needs an `If-Match` header that names a revision, so that two clients cannot overwrite each other's changes.",
@@ -150,7 +151,7 @@ var explanations = map[Code]Explanation{
 	CarrierUnavailable: {
 		"The order ended and nothing was bought. `reason` is `unavailable` if every attempt to reach the carrier failed, " +
 			"or `given_up` if an operator ended the order.",
-		"This response is final. Order the next `label_version` with a new idempotency key. " +
+		"This response is final. Order the next `label_version` with a new idempotency key, but after `given_up` ask the operator first. " +
 			"A 502 without this code comes from a proxy and is not final, so retry that one with the same key.",
 	},
 	Overloaded: {

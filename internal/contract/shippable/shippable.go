@@ -1,7 +1,16 @@
-// Package shippable defines which labels may be put on a parcel. Printing, manifests and the console all use it,
-// so that they agree about every label.
+// Package shippable relates labels to parcels. Reads, prints, waves, manifests, void_previous and the console all use it, so that
+// they agree about every label.
 //
-// A hold is no obstacle: the label stays valid. Neither is a refused void.
+// A label is live unless it is discarded, voided or being voided. A parcel's current label is its latest live one. Outbound labels
+// and return labels never replace each other.
+//
+//	The label is                         Joins a wave          Goes on a manifest   Prints by id
+//	current                              yes                   yes                  yes
+//	current, but needs a confirmation    after a confirmation  yes                  yes
+//	held, being replaced or cancelled    no                    no                   yes
+//	replaced, or not live                no                    no                   no
+//
+// The functions that return SQL take the name of a row of labels. [Versions], [AnyVersion] and [CancelledBy] also take an intent.
 package shippable
 
 import (
@@ -9,20 +18,18 @@ import (
 	"slices"
 )
 
-// Obstacle is a reason why a label must not be shipped.
+// Obstacle is a reason why a label must not be shipped. The API shows its value.
 type Obstacle string
 
 // The obstacles, in the order in which [ObstaclesOf] lists them.
 const (
-	Discarded Obstacle = "discarded"
-	Voided    Obstacle = "voided"
-
-	// Voiding means that the label's void is requested or in doubt.
-	Voiding Obstacle = "voiding"
-
-	// Replaced means that a later version of the label is live: not discarded, voided or being voided.
-	// It therefore ends when the caller voids the later version.
-	Replaced Obstacle = "replaced"
+	Discarded     Obstacle = "discarded"
+	Voided        Obstacle = "voided"
+	Voiding       Obstacle = "voiding"        // Its void is requested or in doubt.
+	Replaced      Obstacle = "replaced"       // A later version is live.
+	Cancelled     Obstacle = "cancelled"      // Its order is cancelled, whatever became of the void.
+	BeingReplaced Obstacle = "being_replaced" // A later version is being bought.
+	Held          Obstacle = "held"
 )
 
 // Obstacles is empty for a label that may be shipped.
@@ -31,24 +38,54 @@ type Obstacles []Obstacle
 // Has reports whether the label has the obstacle.
 func (all Obstacles) Has(o Obstacle) bool { return slices.Contains(all, o) }
 
-// ObstaclesOf returns an SQL expression for the [Obstacles] of l, which names a row of the table labels.
-func ObstaclesOf(l string) string {
-	// The archive may hold the later version only. An archived label has no open void.
-	return fmt.Sprintf(`array_remove(ARRAY[
-		CASE WHEN %[1]s.discarded IS NOT NULL THEN '%[2]s' END,
-		CASE WHEN %[1]s.void_state = 'voided' THEN '%[3]s' WHEN %[1]s.void_state IN ('requested', 'in_doubt') THEN '%[4]s' END,
-		CASE WHEN %[1]s.replaced_at IS NOT NULL AND EXISTS (
-			SELECT FROM (
-				SELECT order_id, order_text, shop, parcel_no, label_version, discarded FROM labels WHERE void_state IN ('none', 'refused')
-				UNION ALL
-				SELECT order_id, order_text, shop, parcel_no, label_version, discarded FROM archived_orders WHERE label_id IS NOT NULL AND voided_at IS NULL
-			) AS later
-			WHERE (later.order_id = %[1]s.order_id OR later.order_text = %[1]s.order_text AND later.shop = %[1]s.shop)
-				AND later.parcel_no = %[1]s.parcel_no AND later.label_version > %[1]s.label_version AND later.discarded IS NULL
-			OFFSET 0
-		) THEN '%[5]s' END
-	], NULL)`, l, Discarded, Voided, Voiding, Replaced)
+// ToPrinting returns the first obstacle that also prevents printing the label by its id, or "".
+func (all Obstacles) ToPrinting() Obstacle {
+	if len(all) == 0 || (Obstacles{Cancelled, BeingReplaced, Held}).Has(all[0]) {
+		return ""
+	}
+	return all[0]
 }
 
-// Condition returns the SQL condition that l, which names a row of the table labels, may be shipped.
-func Condition(l string) string { return `cardinality(` + ObstaclesOf(l) + `) = 0` }
+// ObstaclesOf returns SQL for a label's [Obstacles].
+func ObstaclesOf(l string) string { return overVersions(l, obstacles(l)) }
+
+func obstacles(l string) string {
+	when := func(condition string, o Obstacle) string {
+		return `CASE WHEN ` + condition + ` THEN '` + string(o) + `' END, `
+	}
+	return `array_remove(ARRAY[` +
+		when(l+`.discarded IS NOT NULL`, Discarded) +
+		when(l+`.`+StatusConditions[string(Voided)], Voided) +
+		when(l+`.`+StatusConditions[string(Voiding)], Voiding) +
+		when(`bool_or(v.later AND v.state = 'live')`, Replaced) +
+		when(`EXISTS (SELECT `+cancellation(l)+`)`, Cancelled) +
+		when(`bool_or(v.later AND v.state = 'buying')`, BeingReplaced) +
+		when(l+`.held`, Held) + `NULL], NULL)`
+}
+
+// Stopped returns the SQL condition that a label has an obstacle which is more than a delay. Its box must be pulled.
+func Stopped(l string) string {
+	return fmt.Sprintf(`NOT %s <@ '{%s, %s}'`, ObstaclesOf(l), BeingReplaced, Held)
+}
+
+// ConfirmationsOf returns SQL for the reasons why a label without obstacles needs a supervisor's confirmation: earlier_held and
+// later_voided. A confirmation covers the holds of all earlier versions, and the later labels that existed at the time.
+func ConfirmationsOf(l string) string { return overVersions(l, confirmations(l)) }
+
+func confirmations(l string) string {
+	return fmt.Sprintf(`CASE WHEN count(*) = 0 OR cardinality(%[2]s) > 0 THEN '{}' ELSE array_remove(ARRAY[
+		CASE WHEN %[1]s.confirmed_version IS NULL AND max(v.label_version) FILTER (WHERE NOT v.later AND v.held)
+			>= coalesce(max(v.label_version) FILTER (WHERE NOT v.later AND v.confirmed), 0) THEN 'earlier_held' END,
+		CASE WHEN bool_or(v.later AND v.state = 'withdrawn' AND v.label_version > coalesce(%[1]s.confirmed_version, 0)) THEN 'later_voided' END
+	], NULL) END`, l, obstacles(l))
+}
+
+// JoinsWave returns the SQL condition that a label has no obstacle and needs no confirmation.
+func JoinsWave(l string) string {
+	return overVersions(l, `cardinality(`+obstacles(l)+` || `+confirmations(l)+`) = 0`)
+}
+
+// Confirm returns the assignment with which an UPDATE confirms a label.
+func Confirm(l string) string {
+	return `confirmed_version = ` + overVersions(l, `greatest(`+l+`.label_version, max(v.label_version) FILTER (WHERE v.state = 'withdrawn'))`)
+}

@@ -72,12 +72,12 @@ const overlay = `
 	), label_intents AS NOT MATERIALIZED (
 		TABLE label_intents UNION ALL
 		SELECT r.* FROM archived, jsonb_populate_record(NULL::label_intents, o || jsonb_build_object(
-			'erased_at', o -> 'finished_at', 'cancelled_by', CASE WHEN (o -> 'cancel_requested')::boolean THEN '' END
+			'carrier_message', NULL, 'erased_at', o -> 'finished_at', 'cancelled_by', CASE WHEN (o -> 'cancel_requested')::boolean THEN '' END
 		)) AS r
 	), labels AS NOT MATERIALIZED (
 		TABLE labels UNION ALL
 		SELECT r.* FROM archived_labels, jsonb_populate_record(NULL::labels, l || jsonb_build_object(
-			'created_by_key', l -> 'idem_key', 'note', '', 'custom_reference', '', 'document_state', 'stored', 'forms_due', false
+			'created_by_key', l -> 'idem_key', 'void_message', '', 'note', '', 'custom_reference', '', 'document_state', 'stored', 'forms_due', false
 		)) AS r
 	), carrier_calls AS NOT MATERIALIZED (
 		TABLE carrier_calls UNION ALL

@@ -22,6 +22,8 @@ const (
 	Cancel      Action = "intent.cancel"     // The subject is the intent's id.
 	Hold        Action = "intent.hold"       // The subject is the intent's id.
 	Release     Action = "intent.release"    // The subject is the intent's id.
+	Confirm     Action = "intent.confirm"    // The subject is the intent's id.
+	Pull        Action = "intent.pull"       // The subject is the intent's id.
 	Import      Action = "invoice.import"    // The subject is the file's name.
 	Withdraw    Action = "invoice.withdraw"  // The subject is the file's name.
 	Restore     Action = "invoice.restore"   // The subject is the file's name.
@@ -64,8 +66,9 @@ const (
 const Insert = `INSERT INTO audit_log (actor, action, subject, reason) `
 
 type (
-	actorKey  struct{}
-	reasonKey struct{}
+	actorKey    struct{}
+	reasonKey   struct{}
+	operatorKey struct{}
 )
 
 // WithActor attributes the changes made under the returned context to actor. A blank actor is ignored.
@@ -77,6 +80,14 @@ func WithActor(ctx context.Context, actor string) context.Context {
 func WithDefaultActor(ctx context.Context, actor string) context.Context {
 	return WithActor(ctx, cmp.Or(get(ctx, actorKey{}), actor))
 }
+
+// AsOperator says that the actor is an operator, and not the caller whose order is changed.
+func AsOperator(ctx context.Context) context.Context {
+	return context.WithValue(ctx, operatorKey{}, true)
+}
+
+// ByOperator reports whether a context comes from [AsOperator].
+func ByOperator(ctx context.Context) bool { return ctx.Value(operatorKey{}) != nil }
 
 // KeyActor names the holder of an API key.
 func KeyActor(callerID, keyID string) string { return callerID + "/key:" + keyID }

@@ -53,6 +53,7 @@ var (
 		`INSERT ON label_intents, idempotency_keys, intent_metadata, intent_first_sent, finding_changes, risked_calls`,
 		`INSERT, UPDATE ON first_sent_conflicts`,
 		`SELECT, INSERT ON settlement_keys`,
+		`SELECT ON label_changes`,
 		`SELECT ON label_prints`, // for the parcels in a settlement's preview
 		`SELECT ON ` + financeTables,
 		`SELECT, INSERT ON ` + financeFacts,
@@ -93,6 +94,7 @@ var (
 	Console = slices.Concat(API, Reconcile, []string{
 		`SELECT, INSERT, UPDATE, DELETE ON console_sessions, console_submissions, console_uploads`,
 		`SELECT, INSERT, UPDATE ON order_search, order_search_progress, waves, label_prints`,
+		`DELETE ON label_prints`,
 		`SELECT ON audit_log, callers, worker_heartbeats`,
 		`INSERT ON recovery_declarations`,
 		`SELECT, UPDATE ON webhook_deliveries`,

@@ -130,9 +130,16 @@ func (p *Printer) readStates(ctx context.Context, r Request) ([]state, error) {
 	return pgx.CollectRows(rows, pgx.RowToStructByName[state])
 }
 
+var obstacleDetails = map[shippable.Obstacle]string{
+	shippable.Discarded: "The label was discarded and must not be shipped.",
+	shippable.Voided:    "The label is voided.",
+	shippable.Voiding:   "The label's void has been requested.",
+	shippable.Replaced:  "A later version has replaced the label. Print that version.",
+}
+
 // checkState refuses a label that does not exist, must not be shipped, or lacks forms.
 func (l *label) checkState(withForms bool) {
-	switch {
+	switch obstacle := l.Obstacles.ToPrinting(); {
 	case l.Archived:
 		l.refuse(Expired, "The order is archived, and has no document any more.")
 	case l.LabelID == nil && l.IntentState == "":
@@ -141,14 +148,8 @@ func (l *label) checkState(withForms bool) {
 		l.refuse(NotPurchased, "The order ended without a label.")
 	case l.LabelID == nil:
 		l.refuse(Pending, "The purchase has not finished.")
-	case l.Obstacles.Has(shippable.Discarded):
-		l.refuse(Discarded, "The label was discarded and must not be shipped.")
-	case l.Obstacles.Has(shippable.Voided):
-		l.refuse(Voided, "The label is voided.")
-	case l.Obstacles.Has(shippable.Voiding):
-		l.refuse(Voiding, "The label's void has been requested.")
-	case l.Obstacles.Has(shippable.Replaced):
-		l.refuse(Replaced, "A later version has replaced the label. Print that version.")
+	case obstacle != "":
+		l.refuse(Reason(obstacle), "%s", obstacleDetails[obstacle])
 	case withForms && l.FormsDue && l.DocumentState == "due":
 		l.refuse(Pending, "The forms are still being fetched from the carrier.")
 	case withForms && (l.FormsDue || l.Warning == carrier.WarningFormsNotRecovered):

@@ -56,8 +56,10 @@ func (s Service) Print(ctx context.Context, j Job, deliver func(carrier.Document
 		if err != nil {
 			return err
 		}
-		refusal := findProblems(j, parcels, result.Problems)
+		refusal, err := s.findProblems(ctx, j, result.Problems)
 		switch {
+		case err != nil:
+			return err
 		case len(refusal.Problems) > 0, !j.Warned && slices.ContainsFunc(parcels, func(p records.Parcel) bool { return len(p.Cautions) > 0 }):
 			return refusal
 		case len(parcels) < len(j.Intents): // The printer also takes the ids of labels, which would not be recorded.
@@ -73,12 +75,12 @@ func (s Service) Print(ctx context.Context, j Job, deliver func(carrier.Document
 }
 
 // findProblems adds the rules of waves to the printer's problems.
-func findProblems(j Job, parcels []records.Parcel, unprintable []printing.Problem) *RefusalError {
+func (s Service) findProblems(ctx context.Context, j Job, unprintable []printing.Problem) (*RefusalError, error) {
 	refusal := &RefusalError{Problems: make(map[uuid.UUID]string)}
-	for _, p := range parcels {
-		if j.Wave && !slices.Contains(toPrint, p.Status) {
-			refusal.Problems[p.ID] = "A wave leaves out a parcel with this status. If the label is on hold, release it to print it from this wave."
-		}
+	rows, _ := s.DB.Query(ctx, `SELECT intent_id FROM labels AS l WHERE $1 AND intent_id = ANY ($2) AND lost_no = 0 AND NOT (`+mayLeave+`)`, j.Wave, j.Intents)
+	leftOut, err := pgx.CollectRows(rows, pgx.RowTo[uuid.UUID])
+	for _, id := range leftOut {
+		refusal.Problems[id] = "A wave leaves out a parcel that is stopped, has left or needs confirmation. Release or confirm the label to print it from this wave."
 	}
 	for _, p := range unprintable {
 		refusal.Problems[p.ID] = p.Detail
@@ -89,7 +91,7 @@ func findProblems(j Job, parcels []records.Parcel, unprintable []printing.Proble
 			refusal.Incompatible = append(refusal.Incompatible, p.ID)
 		}
 	}
-	return refusal
+	return refusal, err
 }
 
 // Record notes that the job's labels are being printed. A label that was printed before, or that the carrier has scanned,
@@ -100,6 +102,8 @@ func (s Service) Record(ctx context.Context, j Job) error {
 		if err := tx.QueryRow(ctx, `
 			WITH asked AS (
 				SELECT label_id, coalesce(order_text, order_id::text) AS name FROM label_intents WHERE intent_id = ANY ($1)
+			), relabelled AS (
+				UPDATE label_prints SET pulled_at = NULL WHERE label_id = ANY (ARRAY(SELECT label_id FROM asked)) AND pulled_at IS NOT NULL
 			), first AS (
 				INSERT INTO label_prints AS p (label_id, printed_at, printed_by) SELECT label_id, now(), $2 FROM asked
 				ON CONFLICT (label_id) DO UPDATE SET printed_at = now(), printed_by = $2 WHERE p.printed_at IS NULL

@@ -5,12 +5,12 @@ import (
 	"fmt"
 	"slices"
 	"strconv"
-	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
+	"waybill/internal/contract/shippable"
 	"waybill/internal/operations/audit"
 	"waybill/internal/order/printing"
 	"waybill/internal/records"
@@ -31,19 +31,19 @@ type Kind struct {
 	DPI    int
 }
 
-// toPrint lists the statuses of the parcels that belong in a wave.
-var toPrint = []string{"purchased", "unused"}
-
 var (
 	horizon = fmt.Sprintf(`(now() - interval '%d days')`, records.RecentDays)
 
 	// firstID is the lowest id of a label that was stored after the horizon. Label ids are UUIDv7.
 	firstID = `rpad(lpad(to_hex((extract(epoch FROM ` + horizon + `) * 1000)::bigint), 12, '0'), 32, '0')::uuid`
 
+	// mayLeave is the condition that nothing keeps the parcel of a label l back, and that it has not left yet.
+	mayLeave = `(SELECT state = 'scanned' FROM label_tracking WHERE label_id = l.label_id) IS NOT TRUE AND ` + shippable.JoinsWave("l")
+
 	// printable is the condition that the label l of the intent i belongs in a wave. A label whose document the carrier
 	// never supplied does, so that its wave reports it.
 	printable = `l.label_id = i.label_id AND l.document_state <> 'due' AND coalesce(l.released_at, i.finished_at) > ` + horizon + `
-		AND ` + records.StatusSQL + ` IN ('` + strings.Join(toPrint, `', '`) + `')`
+		AND ` + mayLeave
 )
 
 // queued selects the first queued labels of the account $1 and the shop $2 that meet a condition. It first compares

@@ -37,6 +37,7 @@ type IntentBody struct {
 	LastCarrierCode  string              `json:"last_carrier_code,omitzero"`
 	AccountState     outbox.AccountState `json:"account_state,omitzero"`
 	CancelRequested  bool                `json:"cancel_requested,omitzero"`
+	CancelledBy      string              `json:"cancelled_by,omitzero"`
 	BuyBy            time.Time           `json:"buy_by,omitzero"`
 	DiscardedLabelID uuid.UUID           `json:"discarded_label_id,omitzero"`
 	Normalized       []string            `json:"normalized,omitempty"`
@@ -132,6 +133,7 @@ func NewIntentBody(i outbox.Intent) IntentBody {
 		LastCarrierCode:  i.LastCode,
 		AccountState:     i.Hold,
 		CancelRequested:  i.CancelRequested,
+		CancelledBy:      i.CancelledBy,
 		BuyBy:            cmp.Or(i.BuyBy, new(time.Time)).UTC(),
 		DiscardedLabelID: i.DiscardedLabelID,
 		Normalized:       i.Normalized.Pointers(),

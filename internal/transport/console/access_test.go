@@ -60,6 +60,8 @@ func visits(v *visitor) []visit {
 		{"POST /waves/{no}/skip", "/waves/1/skip", "operator", 303, []string{"why", markup}},
 		{"POST /waves/skip", "/waves/skip", "operator", 303, []string{"before", "2026-01-01T00:00", "why", markup}},
 		{"POST /labels/{id}/hold", "/labels/" + label + "/hold", "operator", 303, []string{"seen", "1", "why", markup}},
+		{"POST /labels/confirm", "/labels/confirm", "operator", 409, []string{"item", label}},
+		{"POST /labels/pulled", "/labels/pulled", "operator", 409, []string{"item", label}},
 		{"POST /labels/release", "/labels/release", "operator", 303, []string{"item", label, "seen." + label, "2", "why", markup}},
 		{"POST /labels/{id}/void", "/labels/" + label + "/void", "operator", 303, []string{"seen", "3", "why", markup}},
 		{"GET /doubt", "/doubt", "viewer", 200, nil},

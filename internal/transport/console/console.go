@@ -101,6 +101,8 @@ func (c *Console) routes() []route {
 		{post, "/labels/{id}/void", operator, c.once(c.voidLabel), false},
 		{post, "/labels/{id}/hold", operator, c.once(c.holdLabel), false},
 		{post, "/labels/release", operator, c.once(c.releaseLabels), false},
+		{post, "/labels/confirm", operator, c.once(c.confirmLabels), false},
+		{post, "/labels/pulled", operator, c.once(c.markPulled), false},
 		{get, "/labels/{id}/files/{no}", operator, c.serveDocument, false},
 		{post, "/labels/{id}/files/{no}", operator, c.serveDocument, false},
 

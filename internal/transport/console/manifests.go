@@ -100,7 +100,9 @@ func (c *Console) showEndOfDay(r *request) error {
 	noLabel, noLabelErr := c.Records.Tally(ctx, records.NoLabel, time.Time{})
 	onHold, onHoldErr := c.Records.Tally(ctx, records.OnHold, time.Time{})
 	unprinted, unprintedErr := c.Waves.Unprinted(ctx)
-	if err := cmp.Or(groupsErr, backlogErr, voidsErr, noLabelErr, onHoldErr, unprintedErr, err); err != nil {
+	notReplaced, notReplacedErr := c.Records.Tally(ctx, records.ReplacementFailed, time.Time{})
+	dock, dockErr := c.dockLists(r)
+	if err := cmp.Or(dockErr, notReplacedErr, groupsErr, backlogErr, voidsErr, noLabelErr, onHoldErr, unprintedErr, err); err != nil {
 		return err
 	}
 	var accounts []handover
@@ -118,7 +120,7 @@ func (c *Console) showEndOfDay(r *request) error {
 	}
 	return c.render(r, "manifests", "End of day", data{
 		"Accounts": accounts, "Capped": capped, "Page": page, "Partial": !ready.CountedSince.IsZero(), "CountedSince": ready.CountedSince,
-		"NoLabel": noLabel, "OnHold": onHold, "Unprinted": unprinted, "MaxCounted": wave.MaxCounted,
+		"NoLabel": noLabel, "OnHold": onHold, "Unprinted": unprinted, "MaxCounted": wave.MaxCounted, "Dock": dock, "NotReplaced": notReplaced.Total,
 	})
 }
 

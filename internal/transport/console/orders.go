@@ -191,9 +191,9 @@ func (c *Console) document(r *request, l outbox.Label, no int) (carrier.Document
 	switch {
 	case err != nil:
 		return carrier.Document{}, err
-	case slices.Equal(obstacles, shippable.Obstacles{shippable.Replaced}):
+	case obstacles.ToPrinting() == shippable.Replaced:
 		return carrier.Document{}, fail(http.StatusGone, "A later version has replaced this label. Ship the later version. This label becomes valid again only if the later label is voided.")
-	case len(obstacles) > 0:
+	case obstacles.ToPrinting() != "":
 		return carrier.Document{}, fail(http.StatusGone, "This label was withdrawn and must not be shipped.")
 	case no == 0:
 		return c.Outbox.Document(r.Context(), l.CallerID, l.ID)

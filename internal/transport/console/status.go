@@ -3,6 +3,7 @@ package console
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"time"
 
 	"waybill/internal/records"
@@ -14,7 +15,7 @@ var orderViews = []string{
 	"=All", "no_label=No label", "replacement_failed=Replacement failed", "replaced=Replaced, not voided",
 	"waiting=Waiting", "in_doubt=In doubt", "on_hold=On hold", "unused=Unused", "shipped=Shipped", "delivered=Delivered",
 	"exceptions=Delivery exception or returned", "stalled=Not moving", "voiding=Void pending", "voided=Voided", "unvoided=Void failed",
-	"purchased=Any valid label", "unsuccessful=Failed or cancelled",
+	"to_pull=Box to pull", "unconfirmed=Needs confirmation", "purchased=Any valid label", "unsuccessful=Failed or cancelled",
 }
 
 func statusName(status string) string {
@@ -47,6 +48,8 @@ func statusNote(p records.Parcel) string {
 	switch {
 	case p.End != "":
 		return endReason(p)
+	case len(p.Confirmations) > 0:
+		return "Needs confirmation"
 	case p.Purchase == "void_refused", p.Purchase == "void_in_doubt":
 		return words(p.Purchase)
 	case p.Delivery != "" && p.Delivery != p.Status:
@@ -64,7 +67,10 @@ var cautions = map[string]string{
 	"earlier_held":    "An earlier version is on hold, but this label is not. Check that the parcel may leave.",
 	"earlier_printed": "An earlier version was printed. Find the box, and remove the earlier label.",
 	"later_failed":    "An attempt to replace this label failed. Check that the label is still correct.",
-	"later_withdrawn": "A later version was voided or cancelled. Check that this label is correct, and that its parcel should still ship.",
+	"later_cancelled": "A later version was cancelled. Check that this label is correct, and that its parcel should still ship.",
+	"later_voided":    "A later label was voided, so this one is current again. Check that it is correct, and that its parcel should still ship.",
+	"being_replaced":  "A later version is being bought. You can print this label, but its parcel should wait for the new one.",
+	"cancelled":       "This order is cancelled, although its label is not voided. Its parcel must not leave.",
 }
 
 // parcelProblem is a line of the overview.
@@ -80,6 +86,8 @@ func (c *Console) parcelProblems(r *request) (problems []parcelProblem, _ error)
 	}{
 		{records.NoLabel, "bad", "without a label", "Correct or cancel each order.", false},
 		{records.ReplacementFailed, "warn", "whose label could not be replaced", "The earlier label will ship unless you hold or void it.", false},
+		{records.ToPull, "bad", "to pull", "These labels were voided, cancelled or replaced after they were printed.", false},
+		{records.Unconfirmed, "warn", "waiting for confirmation", "Waves leave these labels out until a supervisor confirms them.", false},
 		{records.OnHold, "info", "on hold", "Waves and manifests leave such labels out.", false},
 		{records.Exceptions, "warn", "with a delivery exception", "This includes parcels that are returned to the sender.", true},
 		{records.Stalled, "warn", "not moving", "The carrier has reported no scan for days.", true},
@@ -87,6 +95,9 @@ func (c *Console) parcelProblems(r *request) (problems []parcelProblem, _ error)
 		since, link := time.Time{}, root+"/orders?view="+string(kind.view)
 		if kind.recent {
 			since, link = firstDay.Start(r.now.Location()), link+"&from="+firstDay.String()
+		}
+		if slices.Contains(dockViews, kind.view) {
+			link = root + "/manifests#" + string(kind.view)
 		}
 		tally, err := c.Records.Tally(r.Context(), kind.view, since)
 		if err != nil {

@@ -105,9 +105,14 @@ func TestEveryPageAgreesOnTheStatus(t *testing.T) {
 	}
 	v.sees("/", "6 parcels without a label", "2 parcels on hold", "2 parcels with a delivery exception", "2 parcels not moving", "2 unused labels")
 	v.sees("/", "2 parcels whose label could not be replaced")
-	v.sees("/manifests", "6 parcels without a label", "2 parcels on hold")
+	v.sees("/manifests", "2 labels could not be replaced", "6 parcels without a label", "2 parcels on hold")
+	v.sees("/", "4 parcels waiting for confirmation")
+	v.sees("/manifests", "An earlier version is on hold", "A later label was voided")
+	for _, id := range v.listed("/orders?view=unconfirmed") {
+		v.does("/labels/confirm", "item", id)
+	}
 	require.ElementsMatch(t, slices.Concat(byStatus["purchased"], byStatus["unused"]), v.listed(v.take("format", "pdf", "dpi", "0")))
-	v.sees("/waves/1", "An earlier version is on hold", "An attempt to replace this label failed")
+	v.sees("/waves/1", "An attempt to replace this label failed")
 }
 
 func TestParcelLeavesTheListWithoutALabel(t *testing.T) {
@@ -134,6 +139,7 @@ func TestParcelLeavesTheListWithoutALabel(t *testing.T) {
 	v.exec(`UPDATE label_intents SET parcel_no = 2 WHERE intent_id = $1`, piece)
 	require.Equal(t, []string{piece}, v.listed(list), "another parcel of the order does not correct it")
 	v.exec(`UPDATE label_intents SET pieces = 2 WHERE intent_id = $1`, shipment)
+	v.exec(`UPDATE labels SET pieces = 2 WHERE intent_id = $1`, shipment)
 	require.Empty(t, v.listed(list))
 	v.exec(`UPDATE label_intents SET shop = 'outlet'`)
 	require.Empty(t, v.listed(list+"&shop=outlet"))

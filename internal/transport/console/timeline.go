@@ -173,7 +173,7 @@ func explainMove(s *step, before []step, from string) []step {
 
 // addDecision adds the actor and the reason from the audit log.
 func (p *parcel) addDecision(s *step) {
-	if s.Outcome == "cancel_requested" {
+	if s.Outcome == "cancel_requested" && s.Reason != "scanned" {
 		s.Details = nil
 	}
 	for _, change := range p.Changes {

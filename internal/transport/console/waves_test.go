@@ -159,13 +159,20 @@ func TestVoidingAVersionWarnsThatTheEarlierLabelReturns(t *testing.T) {
 	earlier, later := v.intentOf(1), v.intentOf(2)
 	v.follow(earlier, later)
 	require.Equal(t, []string{earlier}, v.listed("/orders?view=replaced"))
-	v.sees("/orders/"+earlier, "This parcel has a newer label: version 2", "This hold does not keep the parcel back")
+	v.sees("/orders/"+earlier, "This parcel has a newer label: version 2", "is put on hold too")
 	require.Equal(t, "2", v.printsNext())
 	v.sees("/orders/"+later, "The label of version 1 is not voided, so it becomes valid again", "This label is printed. Find its box")
 
 	v.exec(`UPDATE labels SET void_state = 'voided', voided_at = now() WHERE intent_id = $1`, later)
 	require.Empty(t, v.listed("/orders?view=replaced"))
-	v.sees(v.take(), "A later version was voided or cancelled")
+	v.sees("/", "1 parcel to pull", "1 parcel waiting for confirmation")
+	v.sees("/manifests", "Boxes to pull", "A later label was voided")
+	v.sees("/waves", "No labels are waiting")
+	v.does("/labels/pulled", "item", later)
+	v.does("/labels/confirm", "item", earlier, "item", later)
+	v.sees("/audit", "1 label confirmed. Skipped 1 label", "Pulled box", "Confirmed label")
+	require.Equal(t, "1", v.printsNext())
+	v.sees("/", "Nothing needs attention")
 }
 
 func TestASelectionInTheWrongFormatOffersTheRightOne(t *testing.T) {

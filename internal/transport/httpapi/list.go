@@ -55,7 +55,7 @@ func (a *api) labelPage(
 	read func(context.Context, outbox.LabelFilter, outbox.Page) ([]outbox.Label, bool, error),
 ) error {
 	q, err := readQuery(r.URL, what,
-		"order_id", "shop", "status", "carrier", "tracking_no", "delivery_status", "created_from", "created_to", "sort", "state")
+		"order_id", "shop", "status", "carrier", "tracking_no", "delivery_status", "created_from", "created_to", "changed_from", "sort", "state")
 	if err != nil {
 		return err
 	}
@@ -71,6 +71,7 @@ func (a *api) labelPage(
 		To:         q.time("created_to"),
 
 		DeliveryStatus: carrier.DeliveryStatus(q.oneOf("delivery_status", "the parcel's delivery status", deliveryStatuses...)),
+		ChangedFrom:    q.time("changed_from"),
 		NewestFirst:    q.oneOf("sort", "the label to start with", "oldest", "newest") == "newest",
 	}
 	page := q.page()
@@ -81,7 +82,7 @@ func (a *api) labelPage(
 	if err != nil {
 		return fmt.Errorf("listing %s: %w", what, err)
 	}
-	next := nextCursor(q, found, more, func(l outbox.Label) uuid.UUID { return l.ID })
+	next := nextCursor(q, found, more, func(l outbox.Label) uuid.UUID { return cmp.Or(l.ChangeID, l.ID) })
 	return writePage(w, "labels", bodies(found, func(l outbox.Label) jsontext.Value { return a.core.LabelBody(r.caller.ID, l) }), next)
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"slices"
 
 	"github.com/google/uuid"
 
@@ -88,5 +89,8 @@ func notPrintable(problems []printing.Problem) error {
 		refused.Document.Unprintable = append(refused.Document.Unprintable,
 			problem.Unprintable{Index: p.Index, ID: p.ID.String(), Reason: string(p.Reason), Detail: p.Detail})
 	}
-	return refused
+	if slices.ContainsFunc(problems, func(p printing.Problem) bool { return p.Reason != printing.Pending }) {
+		return refused
+	}
+	return refused.After(retryInProgress)
 }

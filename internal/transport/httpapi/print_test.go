@@ -44,6 +44,8 @@ func TestPrintingAWave(t *testing.T) {
 	}
 	mixed := append([]string{void.String(), b.accepted(t, b.order()).String(), uuid.NewString()}, good...)
 	require.Equal(t, []string{"voiding", "pending", "not_found"}, reasons(b.print(t, "zpl", mixed), mixed))
+	require.Empty(t, b.print(t, "zpl", mixed).header.Get("Retry-After"))
+	b.print(t, "zpl", mixed[1:2]).requireRetryAfter(t)
 	require.Equal(t, []string{"incompatible", "incompatible"}, reasons(b.print(t, "", good), good))
 	require.Equal(t, []string{"not_found", "not_found"}, reasons(b.print(t, "zpl", good, as(b.other)), good))
 

@@ -18,13 +18,19 @@ func (s *Store) Abandon(ctx context.Context, id uuid.UUID, actor string) error {
 		if err != nil || tag.RowsAffected() == 0 {
 			return err
 		}
-		tag, err = tx.Exec(ctx, `
-			INSERT INTO carrier_calls (intent_id, kind, outcome, reason, actor)
-			SELECT $1, 'settle', 'cancel_requested', $3, $2
-			WHERE NOT EXISTS (SELECT FROM carrier_calls WHERE intent_id = $1 AND outcome = 'cancel_requested')`, id, actor, string(machine.Withdrawn))
-		if err != nil || tag.RowsAffected() == 0 {
-			return err
-		}
-		return audit.Record(ctx, tx, audit.Cancel, id.String(), "")
+		return RecordCancellation(ctx, tx, id, actor, string(machine.Withdrawn))
 	})
+}
+
+// RecordCancellation adds the first cancellation of a finished intent to its timeline and the audit log. The transaction must have
+// locked the intent or its label.
+func RecordCancellation(ctx context.Context, tx pgx.Tx, id uuid.UUID, actor, reason string) error {
+	tag, err := tx.Exec(ctx, `
+		INSERT INTO carrier_calls (intent_id, kind, outcome, reason, actor)
+		SELECT $1, 'settle', 'cancel_requested', $3, $2
+		WHERE NOT EXISTS (SELECT FROM carrier_calls WHERE intent_id = $1 AND outcome = 'cancel_requested')`, id, actor, reason)
+	if err != nil || tag.RowsAffected() == 0 {
+		return err
+	}
+	return audit.Record(ctx, tx, audit.Cancel, id.String(), "")
 }

@@ -14,10 +14,10 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
+	"waybill/internal/contract/shippable"
 	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/fetch"
 	"waybill/outbox/internal/labelid"
-	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
 )
 
@@ -182,18 +182,12 @@ const replacedWatch = 7 * 24 * time.Hour
 
 func (g *Gauges) updateReplaced(ctx context.Context, db *pgxpool.Pool) error {
 	rows, _ := db.Query(ctx, `
-		SELECT s.void_state, count(later.label_id)
+		SELECT s.void_state, count(l.label_id)
 		FROM unnest($1::text[]) AS s (void_state)
 		LEFT JOIN labels AS l ON l.void_state = s.void_state
 			-- In the words of the index, which holds these only.
 			AND l.void_state <> 'voided' AND l.replaced_at > now() - make_interval(secs => $2)
-		-- An index look-up for each, whatever the planner believes.
-		LEFT JOIN LATERAL (
-			SELECT later.label_id FROM labels AS later
-			WHERE `+query.SameParcel("later", "l")+` AND later.discarded IS NULL
-				AND later.label_version > l.label_version AND later.void_state <> 'voided'
-			LIMIT 1
-		) AS later ON true
+			AND `+shippable.AnyVersion("l", `v.later AND (SELECT void_state <> 'voided' FROM labels WHERE label_id = v.label_id)`)+`
 		GROUP BY s.void_state`, []string{"none", "requested", "refused", "in_doubt"}, replacedWatch.Seconds())
 	var state string
 	var n int64

@@ -144,8 +144,8 @@ func EraseOrder(ctx context.Context, runner txn.Runner, order query.Parcel, acto
 	return len(ids), err
 }
 
-// erase removes addresses, free text and documents, and a trigger removes the metadata. It keeps what replays,
-// duplicate detection and reconciliation need, and reports whether any intent had not been erased before.
+// erase removes addresses, free text and documents, and triggers remove the metadata and the carrier's text. It keeps
+// what replays, duplicate detection and reconciliation need, and reports whether any intent had not been erased before.
 func erase(ctx context.Context, tx pgx.Tx, ids []uuid.UUID) (bool, error) {
 	if len(ids) == 0 {
 		return false, nil
@@ -154,10 +154,7 @@ func erase(ctx context.Context, tx pgx.Tx, ids []uuid.UUID) (bool, error) {
 		return false, err
 	}
 	tag, err := tx.Exec(ctx, `
-		WITH messages AS (
-			UPDATE carrier_calls SET carrier_message = ''
-			WHERE intent_id = ANY ($1) AND kind <> 'settle' AND carrier_message <> ''
-		), kept AS (
+		WITH kept AS (
 			DELETE FROM kept_documents WHERE intent_id = ANY ($1)
 		)
 		UPDATE label_intents

@@ -28,7 +28,7 @@ type label struct {
 
 	voidState    string
 	voidFailures int
-	held, erased bool
+	erased       bool
 	obstacles    shippable.Obstacles
 
 	// batchID is the batch that the label is on, or uuid.Nil.
@@ -68,14 +68,16 @@ func (l *label) leftOff(batchID uuid.UUID) string {
 		return offNotEligible
 	case l.obstacles.Has(shippable.Voiding) && (listed || l.voidState != void.InDoubt):
 		return offVoiding
-	case l.held:
+	case l.obstacles.Has(shippable.Held):
 		return offHeld
 	case l.obstacles.Has(shippable.Discarded) && (listed || l.parcels[0].TrackingNo == ""):
 		return offDiscarded
-	case l.obstacles.Has(shippable.Replaced) && listed:
-		return offReplaced
-	default:
+	case !listed || len(l.obstacles) == 0:
 		return ""
+	case l.obstacles[0] == shippable.Cancelled: // The released reasons also cover the newer obstacles.
+		return offDiscarded
+	default:
+		return offReplaced
 	}
 }
 
@@ -134,7 +136,6 @@ func (r *labelReader) read(ctx context.Context, from, condition string, args ...
 		columns.Read(query.ParcelRefs, &l.parcels),
 		columns.Read("l.void_state", &l.voidState),
 		columns.Read("l.void_failures", &l.voidFailures),
-		columns.Read("l.held", &l.held),
 		columns.Read("i.erased_at IS NOT NULL", &l.erased),
 		columns.Read(shippable.ObstaclesOf("l"), &l.obstacles),
 		columns.Read("coalesce("+batchOfLabel+", "+query.NilUUID+")", &l.batchID),

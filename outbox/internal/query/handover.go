@@ -1,11 +1,13 @@
 package query
 
 import (
+	"strings"
 	"time"
 
 	"github.com/google/uuid"
 
 	"waybill/carrier"
+	"waybill/internal/contract/shippable"
 )
 
 // Scope says whose labels an operation concerns.
@@ -70,6 +72,8 @@ const scanColumn = `coalesce((
 
 const rfc3339 = `'YYYY-MM-DD"T"HH24:MI:SS"Z"'`
 
-// CoveredByRevision reports whether the label's revision covers all that it shows. A manifest or a scan does not
-// raise the revision, so that it cannot fail a caller's conditional update.
-func (l *Label) CoveredByRevision() bool { return l.ManifestID == uuid.Nil && l.Scan.State == "" }
+// CoveredByRevision reports whether the label's revision covers all that it shows. A manifest, a scan, a cancellation or another
+// version does not raise the revision, so that it cannot fail a caller's conditional update.
+func (l *Label) CoveredByRevision() bool {
+	return l.ManifestID == uuid.Nil && l.Scan.State == "" && !l.Standing.HasVersions && !strings.Contains(l.Standing.Obstacles, string(shippable.Cancelled))
+}

@@ -7,6 +7,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/contract/shippable"
 	"waybill/internal/operations/accountid"
 	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/machine"
@@ -63,6 +64,9 @@ type Intent struct {
 	Waiting  Waiting
 
 	Metadata Metadata
+
+	// CancelledBy is "caller" or "operator" if the order is cancelled. Unlike CancelRequested, it also covers a finished order.
+	CancelledBy string
 }
 
 // FieldList is a space-separated list of JSON pointers.
@@ -106,6 +110,7 @@ var intentColumns = `
 	coalesce((SELECT c.reason` + lastEntry + `), '') AS last_reason,
 	coalesce((SELECT c.carrier_code` + lastEntry + `), '') AS last_code,
 	` + HoldColumn + ` AS hold, i.cancelled_by IS NOT NULL AS cancel_requested, i.buy_by,
+	coalesce(` + shippable.CancelledBy("i") + `, '') AS cancelled_by,
 	i.normalized, coalesce(nullif(i.pieces, 1), 0) AS pieces, i.erased_at IS NOT NULL AS erased,
 	` + Settleable + ` AS settleable, ` + nextSearch + ` AS next_search,
 	` + priorityColumn + ` AS priority, ` + metadataColumn("i") + ` AS metadata,

@@ -10,6 +10,7 @@ import (
 	"github.com/google/uuid"
 
 	"waybill/carrier"
+	"waybill/internal/contract/shippable"
 	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/machine"
 )
@@ -82,6 +83,13 @@ type Label struct {
 
 	// DeliveryStatus is empty until an account that follows deliveries has checked the label. It is not part of the revision.
 	DeliveryStatus carrier.DeliveryStatus
+
+	// ChangeID and ChangedAt are set only in a list with [LabelFilter.ChangedFrom], which is paged by ChangeID.
+	ChangeID  uuid.UUID
+	ChangedAt time.Time
+
+	// Standing has the reasons not to ship the label, and the label that has replaced it. It is not part of the revision.
+	Standing shippable.Standing
 }
 
 // labelBody fixes the JSON fields and their order. Saved responses are rebuilt from it after their key
@@ -133,20 +141,12 @@ type changeable struct {
 	DeliveryDays int            `json:"delivery_days,omitzero"`
 	DeliveryDate string         `json:"delivery_date,omitzero"`
 	Metadata     jsontext.Value `json:"metadata,omitzero"`
-}
 
-// status says in one word whether the label may be used. The field state cannot, because it has always been
-// "purchased" and clients rely on that.
-func (l *Label) status() string {
-	switch {
-	case l.VoidState == "voided":
-		return "voided"
-	case l.VoidState == "requested" || l.VoidState == "in_doubt":
-		return "voiding"
-	case l.Discarded != "":
-		return "discarded"
-	}
-	return "active"
+	Return            bool      `json:"return,omitzero"`
+	ReplacedBy        uuid.UUID `json:"replaced_by,omitzero"`
+	DoNotShip         []string  `json:"do_not_ship,omitempty"`
+	NeedsConfirmation []string  `json:"needs_confirmation,omitempty"`
+	ChangedAt         time.Time `json:"changed_at,omitzero"`
 }
 
 func (l *Label) body() labelBody {
@@ -190,7 +190,7 @@ func (l *Label) EncodeCurrent() []byte {
 		body.Pieces[i].TrackingURL = urls[i]
 	}
 	body.Changeable = &changeable{
-		Status:          l.status(),
+		Status:          shippable.Status(l.VoidState, l.Discarded != ""),
 		VoidState:       l.VoidState,
 		VoidCode:        l.VoidCode,
 		VoidMessage:     l.VoidMessage,
@@ -207,6 +207,12 @@ func (l *Label) EncodeCurrent() []byte {
 		DeliveryDays:    l.Delivery.Days,
 		DeliveryDate:    l.Delivery.Date,
 		Metadata:        l.Metadata.JSON(),
+
+		Return:            l.Standing.Return,
+		ReplacedBy:        l.Standing.ReplacedBy,
+		DoNotShip:         strings.Fields(l.Standing.Obstacles),
+		NeedsConfirmation: strings.Fields(l.Standing.Confirmations),
+		ChangedAt:         l.ChangedAt.UTC(),
 	}
 	return encodeBody(body)
 }
@@ -253,6 +259,8 @@ func LabelColumns(l *Label) columns.List {
 	}
 }
 
+var standingColumn = shippable.StandingOf("l")
+
 // CurrentColumns reads all fields of an existing label l.
 func CurrentColumns(l *Label) columns.List {
 	return append(LabelColumns(l),
@@ -268,6 +276,7 @@ func CurrentColumns(l *Label) columns.List {
 		columns.Read("coalesce(l.weight_g, 0)", &l.WeightG),
 		columns.Read("l.revision", &l.Revision),
 		columns.Read(manifestColumn, &l.ManifestID),
+		columns.Read(standingColumn, &l.Standing),
 		columns.Read(scanColumn, &l.Scan),
 		columns.Read("coalesce("+ofTracking("status")+", '')", &l.DeliveryStatus))
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/google/uuid"
 
 	"waybill/carrier"
+	"waybill/internal/contract/shippable"
 	"waybill/outbox/internal/machine"
 )
 
@@ -35,16 +36,9 @@ type LabelFilter struct {
 
 	// NewestFirst sorts by descending purchase time, also within one order.
 	NewestFirst bool
-}
 
-// statusConditions is [Label.status] in SQL. Each rare status implies the predicate of a partial index. The common one
-// uses negations, which Postgres expects to match most rows even without statistics.
-var statusConditions = map[string]string{
-	"":          "true",
-	"active":    "void_state NOT IN ('requested', 'in_doubt', 'voided') AND num_nulls(discarded) <> 0",
-	"voiding":   "void_state IN ('requested', 'in_doubt')",
-	"voided":    "void_state = 'voided'",
-	"discarded": "void_state NOT IN ('requested', 'in_doubt', 'voided') AND discarded IS NOT NULL",
+	// ChangedFrom selects the labels that were stored or changed at or after a time, and sorts them by their latest change.
+	ChangedFrom time.Time
 }
 
 // IntentFilter selects intents. Zero values match all.
@@ -87,7 +81,7 @@ func (r *Reader) Labels(ctx context.Context, callerID string, f LabelFilter, pag
 		// Without statistics, Postgres expects IS NULL to match almost nothing and would not use the index's order.
 		l.where("num_nulls(discarded) <> 0")
 	}
-	return listed(ctx, r, l, page, currentColumns, scanLabel)
+	return r.listLabels(ctx, l, f.ChangedFrom, page)
 }
 
 // AllDiscardedLabels returns a page of the labels that were charged but not delivered.
@@ -97,7 +91,7 @@ func (r *Reader) AllDiscardedLabels(ctx context.Context, f LabelFilter, page Pag
 		return nil, false, err
 	}
 	l.where("discarded IS NOT NULL")
-	return listed(ctx, r, l, page, currentColumns, scanLabel)
+	return r.listLabels(ctx, l, f.ChangedFrom, page)
 }
 
 // labelListing lists the labels of a filter. withPiece are those that have its tracking number on a later piece.
@@ -107,7 +101,7 @@ func (r *Reader) labelListing(ctx context.Context, callerID *string, f LabelFilt
 		return l, err
 	}
 	l.broad = !l.byParcel && f.TrackingNo == ""
-	l.where(cmp.Or(statusConditions[f.Status], "false"))
+	l.where(cmp.Or(shippable.StatusConditions[f.Status], "false"))
 	l.equal("void_state", f.VoidState)
 	if f.VoidState != "" && f.VoidState != "none" {
 		l.where("void_state <> 'none'") // The predicate of the partial index.

@@ -55,12 +55,16 @@ type Service struct {
 
 // Revise changes one of the caller's labels, and returns it as it then is.
 func (s Service) Revise(ctx context.Context, callerID string, id uuid.UUID, change Change, when Condition) (query.Label, error) {
+	return s.run(ctx, Transaction{River: s.River, CallerID: callerID, ID: id, Change: change, When: when})
+}
+
+func (s Service) run(ctx context.Context, t Transaction) (query.Label, error) {
+	callerID, id := t.CallerID, t.ID
 	release, err := s.Conns.Acquire(ctx, callerID)
 	if err != nil {
 		return query.Label{}, fmt.Errorf("revising label %s: %w", id, err)
 	}
 	defer release()
-	t := Transaction{River: s.River, CallerID: callerID, ID: id, Change: change, When: when}
 	// A client that disconnects must not interrupt a COMMIT that is waiting for a standby.
 	err = s.Txn.InTx(context.WithoutCancel(audit.WithDefaultActor(ctx, callerID)), "revise", t.Run)
 	switch {
@@ -69,7 +73,7 @@ func (s Service) Revise(ctx context.Context, callerID string, id uuid.UUID, chan
 	case errors.Is(t.Refusal, txn.ErrNotFound):
 		// The label may be archived. Only a change that has no effect is allowed then.
 		l, err := s.Reader.Label(ctx, callerID, id)
-		if err == nil && change.apply(l) != l {
+		if err == nil && t.wanted(l) != l {
 			err = ErrArchived
 		}
 		return l, err
@@ -92,19 +96,16 @@ type Transaction struct {
 	Label   query.Label
 	Refusal error
 
+	// canceller is the actor, if the change is the cancellation of the label's order.
+	canceller string
+
 	// written is true once a try has written the label, and so may have committed.
 	written bool
 }
 
 // Run is one try.
 func (t *Transaction) Run(ctx context.Context, tx pgx.Tx) error {
-	var l query.Label
-	selected := query.CurrentColumns(&l)
-	err := selected.Scan(tx.QueryRow(ctx, `
-		SELECT `+selected.SQL()+` FROM labels AS l
-		WHERE `+query.OwnedBy("l")+` AND l.label_id = $2
-		-- If two writers have read the same revision, the second waits and then sees the first one's change.
-		FOR NO KEY UPDATE`, t.CallerID, t.ID))
+	l, err := t.lock(ctx, tx)
 	t.Label, t.Refusal = l, nil
 	switch {
 	case errors.Is(err, pgx.ErrNoRows):
@@ -116,7 +117,7 @@ func (t *Transaction) Run(ctx context.Context, tx pgx.Tx) error {
 	if err := fault.Point(ctx, "revise", "label_locked"); err != nil {
 		return err
 	}
-	wanted := t.Change.apply(l)
+	wanted := t.wanted(l)
 	switch allowed := t.When.allows(l.Revision, wanted != l); {
 	case !allowed && t.written: // An earlier try may have committed before another writer's change.
 		t.Refusal = fmt.Errorf("%w: the label was changed again before the outcome of this change was known", txn.ErrUnavailable)
@@ -125,12 +126,24 @@ func (t *Transaction) Run(ctx context.Context, tx pgx.Tx) error {
 	case wanted != l:
 		err = t.write(ctx, tx, wanted)
 	}
-	if err != nil || t.Refusal != nil || !t.Change.Void || l.VoidState != void.Requested {
+	if err != nil || t.Refusal != nil {
 		return err
 	}
-	added, err := void.TakeOver(ctx, tx, t.River, t.ID)
-	t.Label.Revision += int64(added)
+	if err := t.recordDecisions(ctx, tx, l); err != nil {
+		return err
+	}
+	t.Label, err = t.lock(ctx, tx) // The database derives the reasons not to ship it.
 	return err
+}
+
+func (t *Transaction) lock(ctx context.Context, tx pgx.Tx) (l query.Label, err error) {
+	selected := query.CurrentColumns(&l)
+	err = selected.Scan(tx.QueryRow(ctx, `
+		SELECT `+selected.SQL()+` FROM labels AS l
+		WHERE `+query.OwnedBy("l")+` AND l.label_id = $2
+		-- If two writers have read the same revision, the second waits and then sees the first one's change.
+		FOR NO KEY UPDATE`, t.CallerID, t.ID))
+	return l, err
 }
 
 // write replaces t.Label. A hold, a release or a void request commits together with its audit entry, and a void with its job.
@@ -140,6 +153,7 @@ func (t *Transaction) write(ctx context.Context, tx pgx.Tx, l query.Label) error
 	tag, err := tx.Exec(ctx, `
 		UPDATE labels
 		SET held = $3, note = $4, custom_reference = $5, weight_g = $6, revision = $7,
+			held_by_operator = held_by_operator AND held AND $3,
 			released_at = CASE WHEN held AND NOT $3 THEN now() ELSE released_at END,
 			void_state = $8, void_code = $9, void_message = $10,
 			void_requested_at = CASE WHEN $8 = void_state THEN void_requested_at ELSE now() END

@@ -99,7 +99,10 @@ func (g guard) Obstacle(ctx context.Context, tx pgx.Tx, account string, labelID 
 // Recheck tracks every piece of a label at once. A repeated void may use only the routine share of the budget,
 // because repeats go on for days while the carrier cannot void.
 func (g guard) Recheck(ctx context.Context, account string, labelID uuid.UUID, repeat bool, deadline time.Time) (void.Obstacle, error) {
-	a := g.accounts[account]
+	a, tracks := g.accounts[account]
+	if !tracks {
+		return void.TurnedOff, nil
+	}
 	size, limit := a.Carrier.TrackingRules().BatchSize, a.DailyRequests
 	if repeat {
 		limit = a.routineRequests()

@@ -22,11 +22,15 @@ func RequestUnheld(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx],
 	return err
 }
 
-// TakeOver makes a label's automatic void an ordinary one, which is sent whatever tracking shows. It returns the number of
-// revisions that it has added, which is 0 for any other label.
-func TakeOver(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx], labelID uuid.UUID) (int, error) {
-	intents, err := request(ctx, tx, client, []uuid.UUID{labelID}, Automatic, "")
-	return len(intents), err
+// TakeOver makes a label's automatic void an ordinary one. A deliberate request also takes over the void of a cancellation, and is
+// sent whatever tracking shows.
+func TakeOver(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx], labelID uuid.UUID, deliberate bool) error {
+	condition := Automatic
+	if deliberate {
+		condition = `(` + Automatic + ` OR ` + byCancellation + `)`
+	}
+	_, err := request(ctx, tx, client, []uuid.UUID{labelID}, condition, "")
+	return err
 }
 
 // request requests the void of the labels l that meet a condition, with a job and an audit entry each. It returns their intents.

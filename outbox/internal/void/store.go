@@ -41,8 +41,9 @@ type pending struct {
 	lost          bool // The label was found by a search. Its caller never had it, and gets no event.
 	sentBefore    bool // The timeline has an earlier attempt, or a restore may have lost one.
 
-	automatic bool // Only tracking has asked for it.
-	reached   bool // An earlier attempt of an automatic void may have reached the carrier.
+	unlessScanned bool // Only a cancellation has asked for it, and the label is tracked.
+	automatic     bool // Only tracking has asked for it.
+	reached       bool // An earlier attempt of an automatic void may have reached the carrier.
 }
 
 // attempted is SQL that is true if the timeline of a label l has an attempt to void it. restored is true if a restore
@@ -74,6 +75,7 @@ func (s store) load(ctx context.Context, labelID uuid.UUID) (*pending, error) {
 		columns.Read("l.void_requested_at > "+labelid.LatestSale+" + make_interval(secs => $2)", &p.requestedLate),
 		columns.Read("coalesce(l.void_sends > 0, false) OR "+attempted+" OR "+restored, &p.sentBefore),
 		columns.Read("coalesce(l.void_sends > 0, "+attempted+") OR "+restored, &p.reached),
+		columns.Read("EXISTS (SELECT FROM label_tracking WHERE label_id = l.label_id OFFSET 0) AND "+byCancellation, &p.unlessScanned),
 		columns.Read(Automatic, &p.automatic),
 		columns.Read("greatest(now() - l.bought_at, '1 microsecond')", &p.request.Age),
 		columns.Read("coalesce(i.trace_parent, '')", &p.traceParent),
@@ -106,7 +108,7 @@ func CarrierKey(caller, key string) string { return "carrier::void:" + caller + 
 var eventTypes = map[string]string{Voided: EventVoided, Refused: EventRefused, InDoubt: EventInDoubt}
 
 // record commits the end of a void, its timeline entry and its event together. The first result stands, except
-// that Voided overrides any other, and the withdrawal of an automatic void.
+// that Voided overrides any other, and a withdrawal.
 func (s store) record(ctx context.Context, p *pending, state, reason string, result carrier.VoidResult) error {
 	code, message := carrier.Sanitise(result.Code), carrier.Sanitise(result.Message)
 	err := s.txn.InTx(ctx, "void", func(ctx context.Context, tx pgx.Tx) error {
@@ -116,10 +118,9 @@ func (s store) record(ctx context.Context, p *pending, state, reason string, res
 		tag, err := tx.Exec(ctx, `
 			UPDATE labels
 			SET void_state = $2, void_code = $3, void_message = $4, void_failures = 0, revision = revision + 1,
-				voided_at = CASE WHEN $2 = 'voided' THEN clock_timestamp() END, void_requested_at = coalesce(void_requested_at, $6)
-			WHERE label_id = $1 AND void_state <> $2
-				AND (void_state = 'requested' OR ($2 = 'voided' AND (void_state <> 'none' OR $5)))`,
-			p.labelID, state, code, message, p.automatic, p.requestedAt)
+				voided_at = CASE WHEN $2 = 'voided' THEN clock_timestamp() END, void_requested_at = coalesce(void_requested_at, $5)
+			WHERE label_id = $1 AND void_state <> $2 AND (void_state = 'requested' OR $2 = 'voided')`,
+			p.labelID, state, code, message, p.requestedAt)
 		if err != nil {
 			return fmt.Errorf("writing the label: %w", err)
 		}

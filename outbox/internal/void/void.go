@@ -6,6 +6,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/contract/shippable"
 	"waybill/internal/operations/audit"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/query"
@@ -53,8 +54,18 @@ func (r *Reprints) Add(l *query.Label) {
 	}
 }
 
-// Queue marks each parcel's latest earlier label as replaced. If the order has void_previous, it also
-// requests the void, by the rule of [Request]. The batch must be the one that stores the new labels, so
+// meant is SQL that is true if void_previous of an intent i may void its previous label l. With another label in between, the
+// caller may have meant that one. The void then spares a parcel that has left, and an order whose void a restore may have lost.
+var meant = `(
+	NOT EXISTS (
+		SELECT FROM labels AS o
+		WHERE ` + query.SameParcel("o", "i") + ` AND o.label_version > l.label_version AND o.label_version < i.label_version AND o.discarded IS NULL OFFSET 0
+	) OR NOT ` + isScanned + ` AND (
+		i.recovery_id IS NULL AND NOT EXISTS (SELECT FROM recovery_intents WHERE intent_id = i.intent_id OFFSET 0) OR cardinality(` + shippable.Previous("i") + `) = 1
+	))`
+
+// Queue marks each order's [shippable.Previous] labels as replaced. If the order has void_previous, it also
+// requests their void, by the rule of [Request]. The batch must be the one that stores the new labels, so
 // that a crash cannot leave both live.
 //
 // After a restore, a version in between may be missing or unfinished, and be the one that was meant. The
@@ -66,14 +77,14 @@ func (r *Reprints) Queue(batch *pgx.Batch) {
 	batch.Queue(`
 		WITH replaced AS (
 			UPDATE labels AS l
-			SET replaced_at = coalesce(l.replaced_at, now()),
+			SET replaced_at = CASE WHEN l.void_state IN ('none', 'refused') THEN now() ELSE coalesce(l.replaced_at, now()) END,
 				revision = l.revision + before.asked::integer,
 				void_state = CASE WHEN before.asked THEN 'requested' ELSE l.void_state END,
 				void_requested_at = CASE WHEN before.asked THEN now() ELSE l.void_requested_at END,
 				void_code = CASE WHEN before.asked THEN '' ELSE l.void_code END,
 				void_message = CASE WHEN before.asked THEN '' ELSE l.void_message END
 			FROM (
-				SELECT l.label_id, i.label_version AS version, i.void_previous AND `+requestable+` AND NOT EXISTS (
+				SELECT l.label_id, i.label_version AS version, i.void_previous AND `+requestable+` AND `+meant+` AND NOT EXISTS (
 					-- In a select list, the series ends with its first match.
 					SELECT FROM (SELECT generate_series(l.label_version + 1, i.label_version - 1) AS version) AS gap
 					WHERE NOT coalesce(
@@ -90,11 +101,10 @@ func (r *Reprints) Queue(batch *pgx.Batch) {
 				CROSS JOIN LATERAL (
 					SELECT * FROM label_intents AS i WHERE i.intent_id = t.intent_id LIMIT 1
 				) AS i
+				CROSS JOIN LATERAL unnest(`+shippable.Previous("i")+`) AS previous (label_id)
 				CROSS JOIN LATERAL (
 					SELECT l.label_id, l.intent_id, l.void_state, l.void_code, l.void_requested_at, l.label_version FROM labels AS l
-					WHERE `+query.SameParcel("l", "i")+` AND l.discarded IS NULL
-						AND l.label_version < i.label_version AND l.caller_id = i.caller_id
-					ORDER BY l.label_version DESC
+					WHERE l.label_id = previous.label_id AND l.caller_id || '' = i.caller_id
 					LIMIT 1
 					-- Its caller may be changing it.
 					FOR NO KEY UPDATE

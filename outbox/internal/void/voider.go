@@ -95,6 +95,9 @@ func (v *Voider) attempt(ctx context.Context, permit labeljob.Permit, p *pending
 	if seen == seenVoided {
 		return v.store.record(ctx, p, Voided, reasonFound, carrier.VoidResult{State: carrier.Voided})
 	}
+	if withdrawn, err := v.withdrawIfScanned(ctx, p, checkBy); withdrawn || err != nil {
+		return err
+	}
 	if p.automatic {
 		obstacle, err := v.clear(ctx, p, checkBy)
 		if err != nil {

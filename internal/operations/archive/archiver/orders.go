@@ -144,7 +144,11 @@ func scanOrder(row pgx.CollectableRow) (o archive.Order, err error) {
 	if err != nil {
 		return o, fmt.Errorf("exporting intent %s: %w", o.IntentID, err)
 	}
+	o.CarrierMessage = nil // A carrier's text may quote an address.
 	for _, l := range exported {
+		if l.VoidMessage != "" {
+			l.VoidMessage, l.Revision = "", l.Revision+1
+		}
 		if l.Annotated {
 			l.Revision++
 		}

@@ -194,7 +194,9 @@ type Intent struct {
 	// The last 200 entries, oldest first.
 	Timeline []*TimelineEntry `protobuf:"bytes,30,rep,name=timeline,proto3" json:"timeline,omitempty"`
 	// The order's metadata, until the order is erased.
-	Metadata      map[string]string `protobuf:"bytes,31,rep,name=metadata,proto3" json:"metadata,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	Metadata map[string]string `protobuf:"bytes,31,rep,name=metadata,proto3" json:"metadata,omitempty" protobuf_key:"bytes,1,opt,name=key" protobuf_val:"bytes,2,opt,name=value"`
+	// `caller` or `operator` if the order is cancelled, even after it had finished.
+	CancelledBy   string `protobuf:"bytes,32,opt,name=cancelled_by,json=cancelledBy,proto3" json:"cancelled_by,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -446,6 +448,13 @@ func (x *Intent) GetMetadata() map[string]string {
 	return nil
 }
 
+func (x *Intent) GetCancelledBy() string {
+	if x != nil {
+		return x.CancelledBy
+	}
+	return ""
+}
+
 // What a queued order waits for.
 type Waiting struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -639,7 +648,8 @@ const file_waybill_v1_intent_proto_rawDesc = "" +
 	"\rPendingIntent\x12\x1b\n" +
 	"\tintent_id\x18\x01 \x01(\tR\bintentId\x12-\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x17.waybill.v1.IntentStateR\x05state\x12#\n" +
-	"\raccount_state\x18\x03 \x01(\tR\faccountState\"\xe8\t\n" +
+	"\raccount_state\x18\x03 \x01(\tR\faccountState\"\x8b\n" +
+	"\n" +
 	"\x06Intent\x12\x1b\n" +
 	"\tintent_id\x18\x01 \x01(\tR\bintentId\x12-\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x17.waybill.v1.IntentStateR\x05state\x12\x19\n" +
@@ -678,7 +688,8 @@ const file_waybill_v1_intent_proto_rawDesc = "" +
 	"normalized\x12\x16\n" +
 	"\x06erased\x18\x1d \x01(\bR\x06erased\x125\n" +
 	"\btimeline\x18\x1e \x03(\v2\x19.waybill.v1.TimelineEntryR\btimeline\x12<\n" +
-	"\bmetadata\x18\x1f \x03(\v2 .waybill.v1.Intent.MetadataEntryR\bmetadata\x1a;\n" +
+	"\bmetadata\x18\x1f \x03(\v2 .waybill.v1.Intent.MetadataEntryR\bmetadata\x12!\n" +
+	"\fcancelled_by\x18  \x01(\tR\vcancelledBy\x1a;\n" +
 	"\rMetadataEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x8d\x01\n" +

@@ -183,7 +183,7 @@ type Label struct {
 	ManifestId string `protobuf:"bytes,28,opt,name=manifest_id,json=manifestId,proto3" json:"manifest_id,omitempty"`
 	// Unset unless the account has tracking.
 	Scan *Scan `protobuf:"bytes,29,opt,name=scan,proto3" json:"scan,omitempty"`
-	// `active`, `voiding`, `voided` or `discarded`. Ship only with an active label.
+	// `active`, `voiding`, `voided` or `discarded`. An active label may still have a reason in do_not_ship.
 	Status string `protobuf:"bytes,30,opt,name=status,proto3" json:"status,omitempty"`
 	// The readable name of the service, such as `ground` for UPS's `03`. It is the code if that is readable.
 	ServiceName string `protobuf:"bytes,31,opt,name=service_name,json=serviceName,proto3" json:"service_name,omitempty"`
@@ -197,9 +197,18 @@ type Label struct {
 	// account tracks deliveries and has checked the label.
 	DeliveryStatus string `protobuf:"bytes,35,opt,name=delivery_status,json=deliveryStatus,proto3" json:"delivery_status,omitempty"`
 	// The carrier's public tracking page for tracking_no. Unset if Waybill knows of none.
-	TrackingUrl   string `protobuf:"bytes,36,opt,name=tracking_url,json=trackingUrl,proto3" json:"tracking_url,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	TrackingUrl string `protobuf:"bytes,36,opt,name=tracking_url,json=trackingUrl,proto3" json:"tracking_url,omitempty"`
+	// True for a return label.
+	Return bool `protobuf:"varint,37,opt,name=return,proto3" json:"return,omitempty"`
+	// The id of the parcel's current label, if that is a later one.
+	ReplacedBy string `protobuf:"bytes,38,opt,name=replaced_by,json=replacedBy,proto3" json:"replaced_by,omitempty"`
+	// The reasons not to ship the label: `discarded`, `voided`, `voiding`, `replaced`, `cancelled`, `being_replaced` and
+	// `held`. New reasons may be added. CreateLabel does not set this field, so read the label before you ship it.
+	DoNotShip []string `protobuf:"bytes,39,rep,name=do_not_ship,json=doNotShip,proto3" json:"do_not_ship,omitempty"`
+	// Why the console's waves wait for a supervisor's confirmation: `earlier_held` or `later_voided`.
+	NeedsConfirmation []string `protobuf:"bytes,40,rep,name=needs_confirmation,json=needsConfirmation,proto3" json:"needs_confirmation,omitempty"`
+	unknownFields     protoimpl.UnknownFields
+	sizeCache         protoimpl.SizeCache
 }
 
 func (x *Label) Reset() {
@@ -484,6 +493,34 @@ func (x *Label) GetTrackingUrl() string {
 	return ""
 }
 
+func (x *Label) GetReturn() bool {
+	if x != nil {
+		return x.Return
+	}
+	return false
+}
+
+func (x *Label) GetReplacedBy() string {
+	if x != nil {
+		return x.ReplacedBy
+	}
+	return ""
+}
+
+func (x *Label) GetDoNotShip() []string {
+	if x != nil {
+		return x.DoNotShip
+	}
+	return nil
+}
+
+func (x *Label) GetNeedsConfirmation() []string {
+	if x != nil {
+		return x.NeedsConfirmation
+	}
+	return nil
+}
+
 // One piece of a multi-piece label.
 type LabelPiece struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -693,8 +730,7 @@ var File_waybill_v1_label_proto protoreflect.FileDescriptor
 const file_waybill_v1_label_proto_rawDesc = "" +
 	"\n" +
 	"\x16waybill/v1/label.proto\x12\n" +
-	"waybill.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16waybill/v1/order.proto\"\x94\n" +
-	"\n" +
+	"waybill.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16waybill/v1/order.proto\"\x9c\v\n" +
 	"\x05Label\x12\x19\n" +
 	"\blabel_id\x18\x01 \x01(\tR\alabelId\x12\x1b\n" +
 	"\tintent_id\x18\x02 \x01(\tR\bintentId\x12\x19\n" +
@@ -736,7 +772,12 @@ const file_waybill_v1_label_proto_rawDesc = "" +
 	"\rdelivery_date\x18! \x01(\tR\fdeliveryDate\x12;\n" +
 	"\bmetadata\x18\" \x03(\v2\x1f.waybill.v1.Label.MetadataEntryR\bmetadata\x12'\n" +
 	"\x0fdelivery_status\x18# \x01(\tR\x0edeliveryStatus\x12!\n" +
-	"\ftracking_url\x18$ \x01(\tR\vtrackingUrl\x1a;\n" +
+	"\ftracking_url\x18$ \x01(\tR\vtrackingUrl\x12\x16\n" +
+	"\x06return\x18% \x01(\bR\x06return\x12\x1f\n" +
+	"\vreplaced_by\x18& \x01(\tR\n" +
+	"replacedBy\x12\x1e\n" +
+	"\vdo_not_ship\x18' \x03(\tR\tdoNotShip\x12-\n" +
+	"\x12needs_confirmation\x18( \x03(\tR\x11needsConfirmation\x1a;\n" +
 	"\rMetadataEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\r\n" +

@@ -48,8 +48,8 @@ type LabelServiceClient interface {
 	GetIntent(ctx context.Context, in *GetIntentRequest, opts ...grpc.CallOption) (*GetIntentResponse, error)
 	// Returns what an intent orders, with its addresses. Scope: labels:read.
 	GetOrder(ctx context.Context, in *GetOrderRequest, opts ...grpc.CallOption) (*GetOrderResponse, error)
-	// Cancels an unfinished order. It stays unfinished while a carrier call is unresolved, and a label that the call
-	// bought is voided. A finished order is returned unchanged, so check its state. Scope: labels:write.
+	// Cancels an order and voids its label. The order stays unfinished while a carrier call is unresolved. A label that the
+	// carrier has scanned stays valid, and the intent's last_reason is then `scanned`. Scope: labels:write.
 	CancelIntent(ctx context.Context, in *CancelIntentRequest, opts ...grpc.CallOption) (*CancelIntentResponse, error)
 	// Returns a label in its current state. Scope: labels:read.
 	GetLabel(ctx context.Context, in *GetLabelRequest, opts ...grpc.CallOption) (*GetLabelResponse, error)
@@ -166,8 +166,8 @@ type LabelServiceServer interface {
 	GetIntent(context.Context, *GetIntentRequest) (*GetIntentResponse, error)
 	// Returns what an intent orders, with its addresses. Scope: labels:read.
 	GetOrder(context.Context, *GetOrderRequest) (*GetOrderResponse, error)
-	// Cancels an unfinished order. It stays unfinished while a carrier call is unresolved, and a label that the call
-	// bought is voided. A finished order is returned unchanged, so check its state. Scope: labels:write.
+	// Cancels an order and voids its label. The order stays unfinished while a carrier call is unresolved. A label that the
+	// carrier has scanned stays valid, and the intent's last_reason is then `scanned`. Scope: labels:write.
 	CancelIntent(context.Context, *CancelIntentRequest) (*CancelIntentResponse, error)
 	// Returns a label in its current state. Scope: labels:read.
 	GetLabel(context.Context, *GetLabelRequest) (*GetLabelResponse, error)

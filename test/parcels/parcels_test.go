@@ -1,0 +1,128 @@
+package parcels
+
+import (
+	"context"
+	"flag"
+	"fmt"
+	"math/rand/v2"
+	"testing"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5/pgxpool"
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/stretchr/testify/require"
+	"go.uber.org/goleak"
+	"go.uber.org/zap"
+
+	"waybill/document"
+	"waybill/internal/order"
+	"waybill/internal/order/printing"
+	"waybill/internal/order/wave"
+	"waybill/internal/records"
+	"waybill/outbox"
+	"waybill/test/testdb"
+)
+
+var (
+	firstSeed = flag.Uint64("parcels.seed", 1, "the first seed")
+	seedCount = flag.Uint64("parcels.seeds", 1, "the number of seeds, each of which plays 40 sequences")
+)
+
+// The sequences of a seed advance together, because they share waves and manifests.
+const sequences, rounds = 40, 14
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+func TestEveryReaderAgreesWithTheModel(t *testing.T) {
+	t.Parallel()
+	for seed := *firstSeed; seed < *firstSeed+*seedCount; seed++ {
+		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
+			t.Parallel()
+			w := newWarehouse(t, seed)
+			for i := range int32(sequences) { // Orders have two parcels, and three shops use the same numbers.
+				w.parcels = append(w.parcels, &parcel{shop: []string{"", "a", "b"}[i/2%3], order: fmt.Sprint(1 + i/6), no: 1 + i%2*maxPieces})
+			}
+			for round := range rounds {
+				for _, p := range w.parcels {
+					w.step(p)
+				}
+				w.check()
+				if w.chance(4) || round == rounds-1 {
+					w.takeWave()
+				}
+				w.manifest(where(w.versions(bought), func(*version) bool { return w.chance(6) || round == rounds-1 }))
+			}
+			for _, v := range w.versions((*version).unconfirmed) {
+				w.confirm(v)
+			}
+			w.takeWave()
+			w.check()
+			w.checkErasure()
+		})
+	}
+}
+
+// warehouse is an installation, and the model of its parcels.
+type warehouse struct {
+	t       *testing.T
+	rng     *rand.Rand
+	parcels []*parcel
+	account *account
+
+	db         *pgxpool.Pool
+	box        *outbox.Outbox
+	orders     *order.Service
+	waves      wave.Service
+	records    records.Store
+	buyer      *outbox.Buyer
+	voider     *outbox.Voider
+	manifester *outbox.Manifester
+
+	// mirror is built only from changed_from, up to polledAt. reads has each label's previous read.
+	mirror   map[uuid.UUID]labelRead
+	reads    map[uuid.UUID]labelRead
+	polledAt time.Time
+}
+
+func newWarehouse(t *testing.T, seed uint64) *warehouse {
+	t.Helper()
+	db, ctx := testdb.New(t), context.WithoutCancel(t.Context())
+	box, err := outbox.New(ctx, db, outbox.Config{
+		Lease: time.Minute, Policy: outbox.Policy{MinSpacing: time.Nanosecond}, AcceptWait: time.Minute, ManualDispatch: true,
+		Logger: zap.NewNop(), Metrics: outbox.NewMetrics(prometheus.NewRegistry()), Now: time.Now,
+	})
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, box.Close(ctx)) })
+	w := &warehouse{
+		t: t, rng: rand.New(rand.NewPCG(seed, 0)), db: db, box: box, orders: &order.Service{Outbox: box}, records: records.Store{DB: db},
+		waves:   wave.Service{DB: db, Printer: printing.New(db, document.NewStore(db, nil, time.Now))},
+		account: &account{voided: map[string]bool{}, forms: map[string]int{}},
+		mirror:  map[uuid.UUID]labelRead{}, reads: map[uuid.UUID]labelRead{}, polledAt: time.Unix(0, 0),
+	}
+	accounts := map[string]outbox.Account{"sim": {Carrier: w.account, Timeout: 20 * time.Second}}
+	w.voider, w.manifester = box.NewVoider(accounts), box.NewManifester(accounts)
+	w.buyer, err = box.NewBuyer(accounts)
+	require.NoError(t, err)
+	// An account with a record of readable responses buys without a dispatcher.
+	testdb.Exec(t, db, `INSERT INTO dispatch_accounts (carrier, memory) VALUES ('sim', jsonb_build_object('trust', 2000, 'trust_at', now() + interval '1 day'))`)
+	return w
+}
+
+func (w *warehouse) chance(oneIn int) bool { return w.rng.IntN(oneIn) == 0 }
+
+func (w *warehouse) versions(keep func(*version) bool) (all []*version) {
+	for _, p := range w.parcels {
+		all = append(all, where(p.versions, keep)...)
+	}
+	return all
+}
+
+func (w *warehouse) ok(_ any, err error) {
+	w.t.Helper()
+	require.NoError(w.t, err)
+}
+
+func (v *version) String() string {
+	return fmt.Sprintf("version %d of %s/%s/%d after %q", v.number, v.shop, v.order, v.no, v.steps)
+}

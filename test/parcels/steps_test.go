@@ -1,0 +1,225 @@
+package parcels
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/riverqueue/river"
+	"github.com/riverqueue/river/rivertype"
+	"github.com/stretchr/testify/require"
+
+	"waybill/carrier"
+	"waybill/internal/order/printing"
+	"waybill/internal/order/wave"
+	"waybill/outbox"
+	"waybill/test/testdb"
+)
+
+const (
+	callerID  = "shop"
+	maxPieces = 3
+)
+
+var scopes = map[string]outbox.Scope{"caller": {CallerID: callerID}, "operator": {All: true}}
+
+type action struct {
+	name    string
+	weight  int
+	applies func(*version) bool
+	do      func(*version)
+}
+
+func (w *warehouse) actions() []action {
+	waiting := func(v *version) bool { return v.state == "waiting" && len(where(v.versions, open)) == 1 }
+	voiding := func(v *version) bool { return v.void == "voiding" }
+	return []action{
+		{"order after", 7, func(v *version) bool { return v == last(v.versions) && !open(v) }, func(v *version) { w.orderAny(v.parcel) }},
+		{"sell", 8, open, w.sell},
+		{"refuse", 4, waiting, func(v *version) { v.state = "ended"; w.call(v, carrier.Rejected) }},
+		{"lose", 4, waiting, func(v *version) { v.state = "lost"; w.call(v, carrier.Unknown) }},
+		{"caller cancels", 2, always, func(v *version) { w.cancel(v, "caller") }},
+		{"operator cancels", 2, func(v *version) bool { return !bought(v) && v.cancelledBy == "" }, func(v *version) { w.cancel(v, "operator") }},
+		{"void", 3, bought, w.void},
+		{"grant the void", 3, voiding, func(v *version) { w.decideVoid(v, carrier.Voided) }},
+		{"refuse the void", 2, voiding, func(v *version) { w.decideVoid(v, carrier.VoidRefused) }},
+		{"caller holds", 2, bought, func(v *version) { w.hold(v, "caller") }},
+		{"operator holds", 1, bought, func(v *version) { w.hold(v, "operator") }},
+		{"release", 2, func(v *version) bool { return v.heldBy != "" }, w.release},
+		{"scan", 1, func(v *version) bool { return bought(v) && !v.scanned }, w.scan},
+		{"print", 1, (*version).prints, w.print},
+		{"confirm", 4, (*version).unconfirmed, w.confirm},
+		{"pull", 1, (*version).toPull, w.pull},
+	}
+}
+
+// step takes one random action that is possible for a parcel.
+func (w *warehouse) step(p *parcel) {
+	if len(p.versions) == 0 {
+		w.orderAny(p)
+		return
+	}
+	var possible []action
+	for _, a := range w.actions() {
+		if slices.ContainsFunc(p.versions, a.applies) {
+			possible = append(possible, slices.Repeat([]action{a}, a.weight)...)
+		}
+	}
+	a := possible[w.rng.IntN(len(possible))]
+	candidates := where(p.versions, a.applies)
+	v := candidates[max(w.rng.IntN(len(candidates)), w.rng.IntN(len(candidates)))]
+	p.steps = append(p.steps, fmt.Sprint(a.name, " ", v.number))
+	a.do(v)
+}
+
+func (w *warehouse) orderAny(p *parcel) {
+	v := &version{parcel: p, pieces: cmp.Or(last(p.versions), &version{pieces: 1}).pieces, isReturn: w.chance(6), voidPrevious: len(p.versions) > 0 && w.chance(2)}
+	if w.chance(6) {
+		v.pieces = min(v.pieces+1, maxPieces)
+	}
+	p.steps = append(p.steps, fmt.Sprint(v.pieces, " pieces ", names(map[string]bool{"return": v.isReturn, "void_previous": v.voidPrevious})))
+	if w.order(v); !w.chance(3) {
+		p.steps = append(p.steps, "sold")
+		w.sell(v)
+	}
+}
+
+func (v *version) submission() outbox.Submission {
+	address := carrier.Address{Name: "Dock 4", Street1: "1 Main St", City: "Springfield", PostalCode: "62701", Country: "US"}
+	s := outbox.Submission{
+		CallerID: callerID, Key: fmt.Sprint(v.shop, "/", v.order, "/", v.no, "/", v.number), RequestID: "request", Carrier: "sim", VoidPrevious: v.voidPrevious,
+		Parcel: outbox.Parcel{ParcelNo: v.no, LabelVersion: int32(v.number)}.WithOrder(v.shop, v.order, false),
+		Shipment: carrier.Shipment{
+			Service: "ground", WeightG: 900, Format: carrier.ZPL, ShipFrom: address, ShipTo: address, ShipDate: time.Now().AddDate(0, 0, 2).Format(time.DateOnly),
+		},
+	}
+	if s.Shipment.Return = v.isReturn; v.pieces > 1 {
+		s.Shipment.Pieces = new(slices.Repeat(carrier.Pieces{{WeightG: 300}}, v.pieces))
+	}
+	return s
+}
+
+func (w *warehouse) order(v *version) {
+	v.versions = append(v.versions, v)
+	v.number, v.state = len(v.versions), "waiting"
+	answer, err := w.box.Accept(w.t.Context(), v.submission())
+	require.NoError(w.t, err)
+	require.Equal(w.t, outbox.Accepted, answer.Kind, v)
+	v.intentID = answer.IntentID
+}
+
+func job[T river.JobArgs](args T) *river.Job[T] {
+	return &river.Job[T]{JobRow: &rivertype.JobRow{Attempt: 1}, Args: args}
+}
+
+func (w *warehouse) call(v *version, outcome carrier.Outcome) {
+	w.account.outcome = outcome
+	err := w.buyer.Work(w.t.Context(), job(outbox.BuyLabel{IntentID: v.intentID, Carrier: "sim"}))
+	if outcome != carrier.Unknown {
+		require.NoError(w.t, err, v)
+	}
+}
+
+func (w *warehouse) sell(v *version) {
+	if v.state == "lost" {
+		testdb.Exec(w.t, w.db, `UPDATE label_intents SET not_before = NULL, last_call_until = first_called_at WHERE intent_id = $1`, v.intentID)
+	}
+	w.call(v, carrier.Bought)
+	v.sell()
+	v.labelID = testdb.Value[uuid.UUID](w.t, w.db, `SELECT label_id FROM labels WHERE intent_id = $1`, v.intentID)
+}
+
+func (w *warehouse) cancel(v *version, by string) {
+	intent, err := w.orders.Cancel(w.t.Context(), scopes[by], v.intentID, cmp.Or(scopes[by].CallerID, "supervisor"))
+	require.NoError(w.t, err, v)
+	if v.cancelledBy == "" {
+		require.Equal(w.t, live(v) && v.scanned, intent.LastReason == "scanned", v)
+	}
+	v.cancel(by)
+}
+
+func (w *warehouse) void(v *version) {
+	w.ok(w.orders.Revise(w.t.Context(), scopes["caller"], v.labelID, outbox.Change{Void: true}, nil))
+	v.askVoid()
+}
+
+func (w *warehouse) decideVoid(v *version, state carrier.VoidState) {
+	w.account.voidState, v.void = state, string(state)
+	require.NoError(w.t, w.voider.Work(w.t.Context(), job(outbox.VoidLabel{LabelID: v.labelID, Carrier: "sim"})), v)
+	if v.scanned && v.onlyCancelAsked {
+		v.void, v.onlyCancelAsked = "", false
+	}
+}
+
+func (w *warehouse) hold(v *version, by string) {
+	l, err := w.orders.Revise(w.t.Context(), scopes[by], v.labelID, outbox.Change{Held: new(true)}, nil)
+	require.NoError(w.t, err)
+	v.hold(by)
+	require.Equal(w.t, v.doNotShip(), w.decode(l).DoNotShip, v)
+}
+
+func (w *warehouse) release(v *version) {
+	w.ok(w.orders.Revise(w.t.Context(), scopes["operator"], v.labelID, outbox.Change{Held: new(false)}, nil))
+	v.heldBy = ""
+}
+
+func (w *warehouse) scan(v *version) {
+	testdb.Exec(w.t, w.db, `INSERT INTO label_tracking (label_id, carrier, caller_id, ship_date, ships_at, rank) VALUES ($1, 'sim', $2, now(), now(), 1)`, v.labelID, callerID)
+	testdb.Exec(w.t, w.db, `UPDATE label_tracking SET state = 'scanned', scan_recorded_at = now() WHERE label_id = $1`, v.labelID)
+	v.scanned = true
+}
+
+func (w *warehouse) print(v *version) {
+	j := wave.Job{Intents: []uuid.UUID{v.intentID}, Format: carrier.ZPL, Reprint: true, Warned: true}
+	require.NoError(w.t, w.waves.Print(w.t.Context(), j, func(carrier.Document) {}), v)
+	v.printed, v.pulled = true, false
+}
+
+func (w *warehouse) confirm(v *version) {
+	w.ok(w.waves.Confirm(w.t.Context(), []uuid.UUID{v.intentID}))
+	v.confirmed, v.seen = true, v.later(bought)
+	if v.pulled { // Its box needs a new printout.
+		v.printed, v.pulled = false, false
+	}
+}
+
+func (w *warehouse) pull(v *version) {
+	w.ok(w.waves.MarkPulled(w.t.Context(), []uuid.UUID{v.intentID}))
+	v.pulled = true
+}
+
+func (w *warehouse) takeWave() {
+	var taken wave.Wave
+	no, err := w.waves.Take(w.t.Context(), wave.Filter{}, wave.Kind{Format: carrier.ZPL, DPI: printing.DefaultDPI}, uuid.NewString(), "supervisor")
+	if !errors.Is(err, wave.ErrEmpty) {
+		require.NoError(w.t, err)
+		taken, err = w.waves.Get(w.t.Context(), no)
+		require.NoError(w.t, err)
+		j := wave.Job{Intents: taken.Intents, Format: carrier.ZPL, Wave: true, Warned: true}
+		require.NoError(w.t, w.waves.Print(w.t.Context(), j, func(carrier.Document) {}))
+	}
+	w.requireListed("in the wave", taken.Intents, (*version).joinsWave)
+	for _, v := range w.versions((*version).joinsWave) {
+		v.inWave, v.printed = true, true
+	}
+}
+
+func (w *warehouse) manifest(versions []*version) {
+	request := outbox.ManifestRequest{Key: uuid.NewString()}
+	var eligible bool
+	for _, v := range versions {
+		request.LabelIDs = append(request.LabelIDs, v.labelID)
+		if v.ships() && !v.isReturn && !v.manifested {
+			v.manifested, eligible = true, true
+		}
+	}
+	if _, _, err := w.box.Manifests(catalog{w.account}).Create(w.t.Context(), scopes["caller"], request); eligible {
+		require.NoError(w.t, err)
+	}
+	for _, id := range testdb.Column[uuid.UUID](w.t, w.db, `SELECT batch_id FROM manifest_batches WHERE next_at IS NOT NULL`) {
+		require.NoError(w.t, w.manifester.Work(w.t.Context(), job(outbox.SendManifest{BatchID: id, Carrier: "sim"})))
+	}
+}
