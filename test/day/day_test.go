@@ -76,8 +76,10 @@ func TestDay(t *testing.T) {
 	require.NoError(t, loop.Sleep(t.Context(), untilSafeStart(time.Now(), 2**length+3*patience)))
 
 	w := openWarehouse(t, seed, dir)
-	require.NoError(t, w.work(t.Context()))
-	require.NoError(t, w.night(t.Context()))
+	mirrored, err := w.whileMirroring(t.Context())
+	require.NoError(t, err)
+	require.Positive(t, mirrored)
+	t.Logf("a mirror that was built by polling equals all %d labels", mirrored)
 
 	verdicts := promise.Judge(w.day)
 	text := summary(w.day, verdicts)
