@@ -36,7 +36,9 @@ func TestGrant(t *testing.T) {
 	for range 2 {
 		require.NoError(t, migrations.Grant(t.Context(), pool, roles))
 	}
-	require.Zero(t, count(t, pool, `SELECT count(*) FROM pg_class WHERE relkind = 'r' AND relnamespace = 'public'::regnamespace AND relacl IS NULL`),
+	// Only functions with the owner's privileges use erased_returns.
+	require.Equal(t, []string{"erased_returns"},
+		testdb.Column[string](t, pool, `SELECT relname::text FROM pg_class WHERE relkind = 'r' AND relnamespace = 'public'::regnamespace AND relacl IS NULL`),
 		"add the new table to internal/operations/grants")
 
 	const secrets, keys = `SELECT secret FROM webhook_endpoints`, `SELECT secret_hash FROM api_keys`
