@@ -64,6 +64,10 @@ func testArchive(t *testing.T, released string) {
 		h.replays[rejected] = asReleased
 		h.requireUnchanged(s)
 	}
+
+	require.Contains(t, s.run(0, "worker", "archive", "erase-messages", "--archive", folder, "--actor", "ops", "--why", "test"), "Replaced 1 file.")
+	h.replays[rejected] = erased
+	h.requireUnchanged(s)
 }
 
 // testOutdatedAPIRefusesArchivedOrders archives an order that the release bought. The release's API then cannot

@@ -230,6 +230,7 @@ func (h hosted) useEverything(s3 *seaweed.Server) {
 	folder := h.t.TempDir()
 	h.archive(current, folder)
 	h.waybill(0, "archive take-over --archive="+folder+audited)
+	h.waybill(0, "archive erase-messages --archive="+folder+audited)
 	h.printReports()
 	require.Len(h.t, h.sim.Entries(), 2)
 	require.Empty(h.t, slices.Concat(

@@ -24,6 +24,8 @@ type ArchiveCommands struct {
 	Status   archiveStatus   `cmd:"" help:"Show where the archive is and what it holds."`
 	Verify   verifyArchive   `cmd:"" help:"Check every file against its checksum. Exits with status 1 if one is missing or damaged."`
 	TakeOver takeOverArchive `cmd:"" help:"Continue the archive after a restore of the database, or at a new location."`
+
+	EraseMessages eraseMessages `cmd:"" help:"Replace the files that still have carriers' messages, which may quote an address. Safe to repeat."`
 }
 
 func withDatabase(p *command.Process, db service.Database, do func(*pgxpool.Pool) error) error {
@@ -174,5 +176,25 @@ func (c takeOverArchive) Run(p *command.Process) error {
 		}
 		fmt.Fprintf(p.Stdout, "This database's archive is at %s. Moved %s to _staging.\n", c.Archive, audit.Count(int64(setAside), "unknown file"))
 		return nil
+	})
+}
+
+type eraseMessages struct {
+	service.Database `embed:""`
+
+	Archive string  `env:"WAYBILL_ARCHIVE" required:"" placeholder:"FOLDER|URL" help:"The archive's location."`
+	Audit   audited `embed:""`
+}
+
+// Run reads every file of orders.
+func (c eraseMessages) Run(p *command.Process) error {
+	return withDatabase(p, c.Database, func(pool *pgxpool.Pool) error {
+		a, err := archiver.New(pool, archiver.Settings{Archive: c.Archive}, p.Getenv)
+		if err != nil {
+			return err
+		}
+		replaced, err := a.EraseMessages(audit.WithReason(audit.WithActor(p.Ctx, c.Audit.Actor), c.Audit.Why))
+		fmt.Fprintf(p.Stdout, "Replaced %s.\n", audit.Count(replaced, "file"))
+		return err
 	})
 }

@@ -53,11 +53,29 @@ func (f File) Key() string {
 // StagingKey is where the file is before it is published.
 func (f File) StagingKey() string { return staging + "/" + f.SHA256 }
 
+// SuccessorKey has the checksum of the file that has replaced this one, if any. A restored database needs it to find its rows.
+func (f File) SuccessorKey() string { return "_replaced/" + f.SHA256 }
+
 // Timeout bounds the transfer of one file.
 const Timeout = 20 * time.Second
 
-// Read returns the file's verified content, wherever it is.
-func (f File) Read(ctx context.Context, store Store) (content []byte, err error) {
+// Read returns the verified content of the file or, if that has been replaced, of its successor.
+func (f File) Read(ctx context.Context, store Store) ([]byte, error) {
+	content, err := f.readOwn(ctx, store)
+	if !errors.Is(err, fs.ErrNotExist) {
+		return content, err
+	}
+	limited, cancel := context.WithTimeout(ctx, Timeout)
+	defer cancel()
+	successor, successorErr := store.Get(limited, f.SuccessorKey())
+	if successorErr != nil {
+		return nil, err
+	}
+	f.SHA256 = string(successor)
+	return f.readOwn(ctx, store)
+}
+
+func (f File) readOwn(ctx context.Context, store Store) (content []byte, err error) {
 	// It may be published between the first two reads.
 	for _, key := range []string{f.Key(), f.StagingKey(), f.Key()} {
 		if content, err = f.ReadAt(ctx, store, key); !errors.Is(err, fs.ErrNotExist) {

@@ -44,8 +44,10 @@ const (
 	RotateSecret    Action = "webhook.rotate"  // The subject is the endpoint's id.
 
 	TakeOverArchive Action = "archive.take_over" // The subject is the archive's location.
-	DismissRecovery Action = "recovery.dismiss"  // The subject is "database".
-	DeclareRepeated Action = "recovery.repeated" // The subject is "database".
+
+	EraseArchivedMessages Action = "archive.erase_messages" // The subject is the file that was replaced.
+	DismissRecovery       Action = "recovery.dismiss"       // The subject is "database".
+	DeclareRepeated       Action = "recovery.repeated"      // The subject is "database".
 
 	CreateManifest Action = "manifest.create" // The subject is the manifest's id.
 	CancelManifest Action = "manifest.cancel" // The subject is the manifest's id.

@@ -153,29 +153,35 @@ func (a *Archiver) move(ctx context.Context, do func(pgx.Tx) error) error {
 	return a.publish(ctx)
 }
 
-// stage writes rows to a file in the staging folder, verifies that it holds exactly those rows, and records it.
+// stage writes rows to a new file in the staging folder, and records it.
 func stage[T any](ctx context.Context, a *Archiver, tx pgx.Tx, f archive.File, rows []T) (archive.File, error) {
-	content, err := archive.Encode(rows)
+	size, err := writeRows(ctx, a, &f, rows)
 	if err != nil {
-		return f, err
-	}
-	f.SHA256 = archive.Checksum(content)
-	if err := fault.Point(ctx, "archive", "rows_encoded"); err != nil {
-		return f, err
-	}
-	stored, err := a.write(ctx, f, f.StagingKey(), content)
-	if err != nil {
-		return f, err
-	}
-	if err := requireRows(stored, rows); err != nil {
-		return f, fmt.Errorf("verifying %s: %w", f.StagingKey(), err)
-	}
-	if err := fault.Point(ctx, "archive", "file_staged"); err != nil {
 		return f, err
 	}
 	err = tx.QueryRow(ctx, `INSERT INTO archive_files (dataset, day, sha256, bytes, rows) VALUES ($1, $2, $3, $4, $5) RETURNING file_id`,
-		string(f.Dataset), f.Day, f.SHA256, len(content), len(rows)).Scan(&f.ID)
+		string(f.Dataset), f.Day, f.SHA256, size, len(rows)).Scan(&f.ID)
 	return f, err
+}
+
+// writeRows writes a file to the staging folder, verifies that it holds exactly the rows, and sets its checksum.
+func writeRows[T any](ctx context.Context, a *Archiver, f *archive.File, rows []T) (size int, err error) {
+	content, err := archive.Encode(rows)
+	if err != nil {
+		return 0, err
+	}
+	f.SHA256 = archive.Checksum(content)
+	if err := fault.Point(ctx, "archive", "rows_encoded"); err != nil {
+		return 0, err
+	}
+	stored, err := a.write(ctx, *f, f.StagingKey(), content)
+	if err != nil {
+		return 0, err
+	}
+	if err := requireRows(stored, rows); err != nil {
+		return 0, fmt.Errorf("verifying %s: %w", f.StagingKey(), err)
+	}
+	return len(content), fault.Point(ctx, "archive", "file_staged")
 }
 
 // write stores a file and returns what the store then has, which matches the checksum.

@@ -144,16 +144,13 @@ func scanOrder(row pgx.CollectableRow) (o archive.Order, err error) {
 	if err != nil {
 		return o, fmt.Errorf("exporting intent %s: %w", o.IntentID, err)
 	}
-	o.CarrierMessage = nil // A carrier's text may quote an address.
 	for _, l := range exported {
-		if l.VoidMessage != "" {
-			l.VoidMessage, l.Revision = "", l.Revision+1
-		}
 		if l.Annotated {
 			l.Revision++
 		}
 		o.Labels = append(o.Labels, l.Label)
 	}
+	eraseMessages(&o)
 	return o, nil
 }
 

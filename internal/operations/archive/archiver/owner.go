@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
+	"slices"
 
 	"github.com/jackc/pgx/v5"
 
@@ -30,8 +31,13 @@ func notOwner(why string) error {
 	return fmt.Errorf("%w: %s. If WAYBILL_ARCHIVE is right and no other database uses it, run `waybill archive take-over`", ErrNotOwner, why)
 }
 
-func (a *Archiver) writeMarker(ctx context.Context, latest string) error {
-	content, err := json.Marshal(marker{latest})
+// markLatest writes the marker with the database's newest file.
+func (a *Archiver) markLatest(ctx context.Context, tx pgx.Tx) error {
+	var m marker
+	if err := tx.QueryRow(ctx, `SELECT coalesce(max(sha256), '') FROM archive_files AS f WHERE `+archive.Latest).Scan(&m.Latest); err != nil {
+		return err
+	}
+	content, err := json.Marshal(m)
 	if err != nil {
 		return err
 	}
@@ -135,11 +141,8 @@ func (a *Archiver) TakeOver(ctx context.Context) (setAside int, err error) {
 				return fmt.Errorf("moving %s to the staging folder: %w", key, err)
 			}
 		}
-		latest := ""
-		if setAside = len(unknown); len(files) > 0 {
-			latest = files[len(files)-1].SHA256
-		}
-		if err := a.writeMarker(ctx, latest); err != nil {
+		setAside = len(unknown)
+		if err := a.markLatest(ctx, tx); err != nil {
 			return err
 		}
 		if _, err := tx.Exec(ctx, `
@@ -156,7 +159,7 @@ func (a *Archiver) TakeOver(ctx context.Context) (setAside int, err error) {
 }
 
 // compare returns the keys of the store's files that the database does not know. A known file that is only in the
-// staging folder will be published again.
+// staging folder, or that has a successor, will be published again.
 func (a *Archiver) compare(ctx context.Context, tx pgx.Tx, files []archive.File) (unknown []string, err error) {
 	absent := make(map[string]archive.File, len(files))
 	for _, f := range files {
@@ -172,10 +175,13 @@ func (a *Archiver) compare(ctx context.Context, tx pgx.Tx, files []archive.File)
 		return nil, err
 	}
 	for _, f := range absent {
-		if _, err := f.Read(ctx, a.store); err != nil {
+		content, err := f.Read(ctx, a.store)
+		if err != nil {
 			return nil, fmt.Errorf("the location lacks %d of this database's files; copy the whole archive there first: %w", len(absent), err)
 		}
-		if _, err := tx.Exec(ctx, `UPDATE archive_files SET published = false WHERE file_id = $1`, f.ID); err != nil {
+		f.SHA256 = archive.Checksum(content)
+		unknown = slices.DeleteFunc(unknown, func(key string) bool { return key == f.Key() })
+		if err := recordSuccessor(ctx, tx, f, len(content)); err != nil {
 			return nil, err
 		}
 	}

@@ -24,11 +24,7 @@ func (a *Archiver) publishIn(ctx context.Context, tx pgx.Tx) error {
 		return err
 	}
 	// The marker comes first, so that a database without these files can never overlook them.
-	latest, err := archive.Files(ctx, tx, archive.Latest)
-	if err != nil {
-		return err
-	}
-	if err := a.writeMarker(ctx, latest[0].SHA256); err != nil {
+	if err := a.markLatest(ctx, tx); err != nil {
 		return err
 	}
 	if err := fault.Point(ctx, "archive", "marker_written"); err != nil {
