@@ -54,10 +54,11 @@ func (s *subject) firstEntry(entries []*entry) *entry {
 	return primary
 }
 
-// includes reports whether each of some lines has an equal among all.
+// includes reports whether each of some lines has an equal of its own among all.
 func includes(all, some []*Charge) bool {
 	return !slices.ContainsFunc(some, func(c *Charge) bool {
-		return !slices.ContainsFunc(all, func(o *Charge) bool { return sameName(o, c) && o.Amount == c.Amount })
+		equal := func(o *Charge) bool { return sameName(o, c) && o.Amount == c.Amount }
+		return count(all, equal) < count(some, equal)
 	})
 }
 

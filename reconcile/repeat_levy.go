@@ -13,25 +13,28 @@ func isLevy(c *Charge) bool { return c.Kind == invoice.Fuel || c.Kind == invoice
 // leviesFit reports whether each of an entry's lines like c is levied on charges of its own, at the parcel's rate. Equal fuel or
 // tax is then no repeat. Tax on a repeated charge fits, because it is withheld with that charge.
 func (s *subject) leviesFit(c *Charge, e *entry) bool {
-	if s.isSurplusFuel(c, e) {
-		return false
-	}
-	bases := []func(*Charge) bool{s.counts}
+	bases := []func(*Charge) bool{s.counts, s.countsIfPrintedFirst(e)}
 	if c.Kind == invoice.Tax { // A repeat may be taxed or not.
 		bases = append(bases, func(*Charge) bool { return true }, func(o *Charge) bool { return s.counts(o) || o.invoiceKey() == e.key })
 	}
 	return slices.ContainsFunc(bases, func(isBase func(*Charge) bool) bool { return s.leviesFitOn(c, e, isBase) })
 }
 
-// isSurplusFuel reports whether a price is exactly as quoted without a line, or has repeated freight that still lacks its fuel.
-// The rate cannot show that if two charges are about equal, because each then seems to have its own fuel at twice the rate.
-func (s *subject) isSurplusFuel(c *Charge, e *entry) bool {
-	if !slices.Contains(priceOf(s.prices), c) || len(e.lines[classCorrection]) > 0 { // A correction may have equal fuel.
-		return false
+// countsIfPrintedFirst is like counts, but takes the last of an entry's equal lines for the repeats. The line that is marked as
+// the repeat identifies its finding, and need not be the one that is printed last.
+func (s *subject) countsIfPrintedFirst(e *entry) func(*Charge) bool {
+	type key struct {
+		parcel, text string
+		kind         invoice.Kind
+		cents        int64
 	}
-	repeated := filter(e.price(), func(o *Charge) bool { return !s.counts(o) && s.parcelOf(o) == s.parcelOf(c) })
-	excess, known := s.excess()
-	return known && excess == c.Amount.Cents || count(repeated, isPaidFreight) > count(repeated, isLevy)
+	first := make(map[*Charge]bool)
+	for _, equal := range groupBy(inPrintedOrder(e.all()), func(c *Charge) key { return key{s.parcelOf(c), c.Text, c.Kind, c.Amount.Cents} }) {
+		for _, c := range equal[:count(equal, s.counts)] {
+			first[c] = true
+		}
+	}
+	return func(c *Charge) bool { return first[c] || c.invoiceKey() != e.key && s.counts(c) }
 }
 
 func (s *subject) leviesFitOn(c *Charge, e *entry, isBase func(*Charge) bool) bool {
@@ -50,7 +53,17 @@ func (s *subject) leviesFitOn(c *Charge, e *entry, isBase func(*Charge) bool) bo
 		})...)
 	}
 	onInvoice := func(l *Charge) bool { return l.invoiceKey() == e.key }
-	return slices.ContainsFunc(s.partitions(filter(bases, onInvoice), isTax), func(units [][]*Charge) bool {
+	// The equal lines cannot vouch for their own rate: a repeat on two similar charges looks like each one's levy at twice the rate.
+	equal := count(levies, func(l *Charge) bool { return onInvoice(l) && l.Amount == c.Amount })
+	confirmed := equal < len(levies) || c.invoiceHasRate(sum(levies).Cents, sum(bases).Cents)
+	if !confirmed && c.invoiceHasRate(c.Amount.Cents, sum(bases).Cents) {
+		return false
+	}
+	partitions := s.partitions(filter(bases, onInvoice), isTax)
+	if confirmed {
+		partitions = append(partitions, partsBetween(filter(levies, onInvoice), filter(bases, onInvoice)))
+	}
+	return slices.ContainsFunc(partitions, func(units [][]*Charge) bool {
 		for _, levy := range filter(levies, onInvoice) {
 			i := slices.IndexFunc(units, func(unit []*Charge) bool {
 				return isNear(levy, prorate(sum(levies).Cents, sum(unit).Cents, sum(bases).Cents))
@@ -60,8 +73,21 @@ func (s *subject) leviesFitOn(c *Charge, e *entry, isBase func(*Charge) bool) bo
 			}
 			units = slices.Delete(units, i, i+1)
 		}
-		return true
+		return !isTax || sum(slices.Concat(units...)).Cents <= 0 // Some charges have no fuel, but all are taxed.
 	})
+}
+
+// invoiceHasRate reports whether other parcels on a levy's invoice pay it at about the rate cents/base.
+func (c *Charge) invoiceHasRate(cents, base int64) bool {
+	percent := prorate(cents, 100, base)
+	if c.Invoice == nil || percent < 1 {
+		return false
+	}
+	rates := c.Invoice.FuelRates
+	if c.Kind == invoice.Tax {
+		rates = c.Invoice.TaxRates
+	}
+	return rates>>(percent-1)&0b111 != 0 // Rounding can move a small charge's rate by one point.
 }
 
 // isTaxed reports whether an entry has tax under the number of a line.
@@ -79,7 +105,7 @@ func (s *subject) partitions(lines []*Charge, isTax bool) [][][]*Charge {
 	var printed [][]*Charge // Each part ends with its fuel, and a correction begins a new one.
 	lines = inPrintedOrder(lines)
 	for i, c := range lines {
-		if i == 0 || isLevy(lines[i-1]) || isFreight(c) || !isLevy(c) && (!s.counts(c) && s.counts(lines[i-1]) || classOf(c.Line) != classPrice || c.Kind == invoice.Unknown) {
+		if i == 0 || isLevy(lines[i-1]) || isFreight(c) || !isLevy(c) && (!s.counts(c) && s.counts(lines[i-1]) || classOf(c.Line) != classPrice) {
 			printed = append(printed, nil)
 		}
 		printed[len(printed)-1] = append(printed[len(printed)-1], c)
@@ -93,6 +119,13 @@ func (s *subject) partitions(lines []*Charge, isTax bool) [][][]*Charge {
 		all = append(all, slices.Collect(slices.Chunk(lines, 1)), groupBy(lines, func(c *Charge) int { return c.Source.Row }))
 	}
 	return all
+}
+
+// partsBetween divides charges at the levies that are printed between them, whatever the charges are called.
+func partsBetween(levies, charges []*Charge) [][]*Charge {
+	return groupBy(charges, func(c *Charge) int {
+		return count(levies, func(l *Charge) bool { return l.Source.Row < c.Source.Row })
+	})
 }
 
 // inPrintedOrder sorts lines by row. Within a row, freight comes first and levies come last.

@@ -36,6 +36,24 @@ func TestRepeatsOfOneParcel(t *testing.T) {
 	}
 }
 
+func TestOtherParcelsShowWhetherEqualLeviesRepeat(t *testing.T) {
+	t.Parallel()
+	for _, text := range []string{
+		"freight 5, fuel 1, unknown 5, fuel 1",
+		"freight 5, address_correction 5, fuel 1, fuel 1",
+		"freight 5, area 5, tax 1, tax 1",
+	} {
+		for rates, repeated := range map[int64]bool{1 << 10: true, 1<<10 | 1<<17: true, 1 << 20: false, 1<<13 | 1<<20: false} {
+			lines := statement(t, text)
+			for i := range lines {
+				lines[i].Invoice = &reconcile.InvoiceSums{FuelRates: rates, TaxRates: rates}
+			}
+			found := outcome(tolerating(nil).Judge(reconcile.Group{Labels: []reconcile.Label{label()}, Charges: lines}))
+			require.Equal(t, repeated, strings.Contains(found, "possible_duplicate_line I1 1.00"), "%s at rates %b: %s", text, rates, found)
+		}
+	}
+}
+
 func TestAResellersFeeIsDueOnce(t *testing.T) {
 	t.Parallel()
 	debits := statement(t, strings.Repeat("freight 1, ", 12))

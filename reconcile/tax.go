@@ -20,6 +20,8 @@ type InvoiceSums struct {
 	// SharedSurcharge is true if the invoice bills surcharges without a tracking number, and they are what its
 	// labels' prices lack. See [SurchargeAgrees].
 	SharedSurcharge bool `json:",omitempty"`
+	// FuelRates and TaxRates are the rates that are usual among the invoice's parcels. Bit n stands for n percent.
+	FuelRates, TaxRates int64 `json:",omitempty"`
 }
 
 // levy is the tax on a line. It is estimated if it is a share of the tax on a whole invoice.

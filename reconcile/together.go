@@ -99,8 +99,12 @@ func isCorrection(t RoutineTotal) bool { return t.Cause.ReviewGroup() == Correct
 // dispute of the prices does not claim the corrections.
 func isMixed(totals []RoutineTotal, volume Sum) bool {
 	corrections := addRoutine(filter(totals, isCorrection), math.MaxInt64)
-	return corrections.Count >= minParcels && 4*corrections.Count <= volume.Count
+	return corrections.Count >= minParcels && isOrdinaryShare(corrections.Count, volume)
 }
+
+// isOrdinaryShare reports whether an ordinary week has corrections on so many parcels, which is up to 25%. One shipper's published
+// counts for 187,817 UPS parcels in 2014 have corrections on about 16% of them.
+func isOrdinaryShare(parcels int64, volume Sum) bool { return 4*parcels <= volume.Count }
 
 func (r Rules) decidedApart(k InvoiceKey) bool {
 	return r.decided(togetherID(k, allCorrections)) || r.decided(togetherID(k, allPrices))
@@ -108,11 +112,10 @@ func (r Rules) decidedApart(k InvoiceKey) bool {
 
 func routineLimit(volume Sum) int64 { return min(volume.Cents*maxRoutinePercent/100, maxRoutineCents) }
 
-// whyAboveLimit tells an ordinary week's corrections from a change of prices, which a weekly false alarm would hide. Both are
-// withheld. One shipper's published counts for 187,817 UPS parcels in 2014 have corrections on about 16% of them.
+// whyAboveLimit tells an ordinary week's corrections from a change of prices, which a weekly false alarm would hide. Both are withheld.
 func whyAboveLimit(totals []RoutineTotal, all RoutineTotal, volume Sum) Reason {
 	prices := addRoutine(filter(totals, func(t RoutineTotal) bool { return !isCorrection(t) }), all.Count)
-	if 4*all.Count <= volume.Count && 4*prices.Cents <= all.Cents && prices.Cents <= routineLimit(volume) {
+	if isOrdinaryShare(all.Count, volume) && 4*prices.Cents <= all.Cents && prices.Cents <= routineLimit(volume) {
 		return usualCorrections
 	}
 	return LargeShareOfInvoice

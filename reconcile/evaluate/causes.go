@@ -22,33 +22,45 @@ const (
 // With a review group appended, raised counts only the parcels that have its causes.
 const raised, late = "raised", "late"
 
-// addDifferences counts one group's differences on the account's own invoices.
-func (e *evaluation) addDifferences(key string, differences []reconcile.Difference) {
+// addDifferences counts one group's differences on the account's own invoices. A label is one parcel, however many pieces it has.
+func (e *evaluation) addDifferences(key string, v reconcile.Verdict) {
 	type parcel struct {
-		bill            int64
-		number, outcome string
+		bill    int64
+		label   *reconcile.Label
+		outcome string
 	}
 	var counted []parcel
-	for _, d := range differences {
+	for _, d := range v.Differences {
 		if d.Line.Carrier != e.Carrier {
 			continue
 		}
 		bill := e.billOf(d.Line).id
 		countOnce := func(outcome string) bool {
-			p := parcel{bill, d.Line.TrackingNo, outcome}
-			if d.Routine == 0 || slices.Contains(counted, p) {
+			p := parcel{bill, labelOf(d.Line, v), outcome}
+			if slices.Contains(counted, p) {
 				return false
 			}
 			counted = append(counted, p)
 			e.tally.addResult(key, resultKey{Bill: bill, Outcome: outcome}, 0)
 			return true
 		}
-		e.tally.addDifference(key, bill, d)
+		if e.tally.addDifference(key, bill, d); d.Routine == 0 {
+			continue
+		}
 		countOnce(raised + string(d.Cause.ReviewGroup()))
 		if countOnce(raised) && d.Late {
 			e.tally.addResult(key, resultKey{Bill: bill, Outcome: late}, 0)
 		}
 	}
+}
+
+func labelOf(c *reconcile.Charge, v reconcile.Verdict) *reconcile.Label {
+	for _, p := range v.Placements {
+		if p.Charge == c {
+			return p.Label
+		}
+	}
+	return nil
 }
 
 // addDifference counts a difference of one of the account's own invoices.

@@ -74,7 +74,7 @@ func (t *tally) addResult(key string, k resultKey, cents int64) {
 func (e *evaluation) addVerdict(key string, v reconcile.Verdict, repeats []reconcile.Charge) {
 	t := &e.tally
 	e.addLines(key, v, repeats)
-	e.addDifferences(key, v.Differences)
+	e.addDifferences(key, v)
 	for _, f := range slices.Concat(v.Findings, v.Settled) {
 		if f.Kind == reconcile.BilledTwice && f.Why == reconcile.OnAnotherInvoice && f.ChargeKind == invoice.Freight && !f.Settled && f.Carrier == e.Carrier {
 			t.addResult(key, resultKey{Bill: e.billOfFinding(f).id, Outcome: billedElsewhere}, 0)

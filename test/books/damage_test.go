@@ -16,6 +16,7 @@ type specimen struct {
 	id        int
 	account   string
 	taxRate   int64 // in percent
+	fuelRate  int64 // in basis points
 	purchases []purchase
 	invoices  [3]*specimenInvoice
 	serial    int
@@ -36,7 +37,7 @@ type specimenInvoice struct {
 }
 
 func newSpecimen(rng *rand.Rand, l layout, id, position int) *specimen {
-	s := &specimen{layout: l, rng: rng, id: id, account: fmt.Sprint(600000 + id), repeats: amounts{}}
+	s := &specimen{layout: l, rng: rng, id: id, account: fmt.Sprint(600000 + id), fuelRate: 1200 + 25*rng.Int64N(100), repeats: amounts{}}
 	date, interval := firstDay+5, day(7)
 	if l.carrier == easypost { // A wallet has no account number, so each specimen has its own days.
 		s.account, date, interval = wallet, date+day(3*position), 1
@@ -64,7 +65,12 @@ func newSpecimen(rng *rand.Rand, l layout, id, position int) *specimen {
 	}
 	s.shipWithoutLabels()
 	for range 1 + rng.IntN(3) {
-		s.repeat()
+		s.repeat(false)
+	}
+	if s.itemised && s.oneIn(2) {
+		for range len(s.purchases) / 2 {
+			s.repeat(true)
+		}
 	}
 	return s
 }
@@ -98,7 +104,7 @@ func (s *specimen) add(n int, i item) {
 // priced adds fuel to charges, if the format lists it.
 func (s *specimen) priced(charges ...charge) []charge {
 	if s.itemised {
-		return withFuel(fuelRate, charges...)
+		return withFuel(s.fuelRate, charges...)
 	}
 	return charges
 }
@@ -110,6 +116,10 @@ func (s *specimen) quote() []charge {
 		if s.itemised && s.oneIn(4) {
 			charges = append(charges, c)
 		}
+	}
+	if len(charges) > 1 && s.oneIn(2) { // Repeated fuel or tax then looks like each half's own, at twice the rate.
+		half := []int64{10_000, 10_000 * (10_000 + s.fuelRate) / (10_000 - s.fuelRate)}[s.rng.IntN(2)]
+		charges[0].cents = prorate(sumCharges(charges[1:]), half, 10_000) + s.rng.Int64N(20)
 	}
 	return charges
 }
@@ -150,11 +160,14 @@ func (s *specimen) addLaterCharges(p purchase, numbers []string, price []charge)
 		}
 	}
 	weight := s.priced(charge{reweighed, 50 + s.rng.Int64N(6_00)})
+	if s.itemised && s.oneIn(3) { // Its fuel and tax would also fit a surcharge.
+		weight = s.priced(charge{reweighed, 2_80})
+	}
 	switch kind := s.rng.IntN(16); {
 	case kind < 3:
 		correct(s.rng.IntN(2), weight)
 	case kind == 3 && s.itemised: // Its fuel and tax equal those of the price.
-		correct(1, s.priced(charge{readdressed, sumCharges(price)}))
+		correct(s.rng.IntN(2), s.priced(charge{readdressed, sumCharges(price)}))
 	case kind == 4 && s.taxed:
 		for _, number := range numbers {
 			s.bill(1, number, p.bought, charge{duty, 18_00})
@@ -186,8 +199,9 @@ func (s *specimen) shipWithoutLabels() {
 	}
 }
 
-// repeat bills an item, or one of its charges, again on the same or a later invoice.
-func (s *specimen) repeat() {
+// repeat bills an item, or one of its charges, again on the same or a later invoice. With levy, it repeats fuel or tax on
+// the same invoice, which is the hardest to tell from a legitimate charge.
+func (s *specimen) repeat(levy bool) {
 	from := []int{0, 0, 1}[s.rng.IntN(3)]
 	candidates := only(s.invoices[from].items, func(i item) bool {
 		return !slices.Contains(s.rebilled, i.tracking) && !slices.ContainsFunc(s.invoices[:], func(v *specimenInvoice) bool {
@@ -199,7 +213,10 @@ func (s *specimen) repeat() {
 	}
 	again, to := candidates[s.rng.IntN(len(candidates))], from+s.rng.IntN(len(s.invoices)-from)
 	cents := sumCharges(again.charges) - again.amountOf(vat)
-	if s.oneIn(2) {
+	if levies := only(again.charges, func(c charge) bool { return c.name.text == fuel.text || c.name == vat }); levy && len(levies) > 0 {
+		again.charges, to = levies, from
+	}
+	if levy || s.oneIn(2) {
 		again.charges = []charge{again.charges[s.rng.IntN(len(again.charges))]}
 		cents = again.charges[0].cents
 	}
