@@ -65,7 +65,9 @@ func testArchive(t *testing.T, released string) {
 		h.requireUnchanged(s)
 	}
 
-	require.Contains(t, s.run(0, "worker", "archive", "erase-messages", "--archive", folder, "--actor", "ops", "--why", "test"), "Replaced 1 file.")
+	out, err := s.command(current, "worker", "archive", "erase-messages", "--archive", folder, "--actor", "ops", "--why", "test").Output()
+	require.NoError(t, err, "%s", out)
+	require.Contains(t, string(out), "Replaced 1 file.")
 	h.replays[rejected] = erased
 	h.requireUnchanged(s)
 }
