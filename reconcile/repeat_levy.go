@@ -53,15 +53,16 @@ func (s *subject) leviesFitOn(c *Charge, e *entry, isBase func(*Charge) bool) bo
 		})...)
 	}
 	onInvoice := func(l *Charge) bool { return l.invoiceKey() == e.key }
+	usual, printed := s.partitions(filter(bases, onInvoice), isTax), partsBetween(filter(levies, onInvoice), filter(bases, onInvoice))
+	partitions := append(slices.Clone(usual), printed)
 	// The equal lines cannot vouch for their own rate: a repeat on two similar charges looks like each one's levy at twice the rate.
-	equal := count(levies, func(l *Charge) bool { return onInvoice(l) && l.Amount == c.Amount })
-	confirmed := equal < len(levies) || c.invoiceHasRate(sum(levies).Cents, sum(bases).Cents)
-	if !confirmed && c.invoiceHasRate(c.Amount.Cents, sum(bases).Cents) {
-		return false
-	}
-	partitions := s.partitions(filter(bases, onInvoice), isTax)
-	if confirmed {
-		partitions = append(partitions, partsBetween(filter(levies, onInvoice), filter(bases, onInvoice)))
+	if count(levies, func(l *Charge) bool { return onInvoice(l) && l.Amount == c.Amount }) == len(levies) {
+		switch once, each := s.possibleRates(c, bases, len(levies)); {
+		case once && (!each || len(printed) < len(levies)): // If both rates are possible, the order of the lines decides.
+			return false
+		case !each:
+			partitions = usual
+		}
 	}
 	return slices.ContainsFunc(partitions, func(units [][]*Charge) bool {
 		for _, levy := range filter(levies, onInvoice) {
@@ -75,6 +76,24 @@ func (s *subject) leviesFitOn(c *Charge, e *entry, isBase func(*Charge) bool) bo
 		}
 		return !isTax || sum(slices.Concat(units...)).Cents <= 0 // Some charges have no fuel, but all are taxed.
 	})
+}
+
+// possibleRates weighs the two readings of n equal levies on some charges: that the levy is owed once for all the charges, and
+// that each is owed for its share. The label's quote decides if it can, and otherwise the invoice's other parcels do.
+func (s *subject) possibleRates(c *Charge, bases []*Charge, n int) (once, each bool) {
+	base := sum(bases).Cents
+	if excess, known := s.excess(); known && slices.Contains(priceOf(s.prices), c) && 2*excess >= c.Amount.Cents {
+		// Fuel that was not quoted must be levied on charges that were not quoted.
+		corrections := sum(filter(bases, func(o *Charge) bool { return classOf(o.Line) == classCorrection })).Cents
+		unquoted := corrections + (excess-c.Amount.Cents)/int64(len(s.prices))
+		if 10*unquoted < 9*base/int64(n) {
+			return true, false
+		}
+		if excess == c.Amount.Cents {
+			return false, true
+		}
+	}
+	return c.invoiceHasRate(c.Amount.Cents, base), c.invoiceHasRate(c.Amount.Cents*int64(n), base)
 }
 
 // invoiceHasRate reports whether other parcels on a levy's invoice pay it at about the rate cents/base.

@@ -1,6 +1,7 @@
 package reconcile_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -36,20 +37,31 @@ func TestRepeatsOfOneParcel(t *testing.T) {
 	}
 }
 
-func TestOtherParcelsShowWhetherEqualLeviesRepeat(t *testing.T) {
+func TestTheQuoteOrOtherParcelsShowWhetherEqualLeviesRepeat(t *testing.T) {
 	t.Parallel()
-	for _, text := range []string{
-		"freight 5, fuel 1, unknown 5, fuel 1",
-		"freight 5, address_correction 5, fuel 1, fuel 1",
-		"freight 5, area 5, tax 1, tax 1",
+	const single, double, both = 1<<10 | 1<<17, 1<<13 | 1<<20, 1<<10 | 1<<20
+	for _, tt := range []struct {
+		text       string
+		quote      int64
+		repeatedAt []int64
+	}{
+		{"freight 5, fuel 1, area 5, fuel 1", 11_00, []int64{single, double, both}},
+		{"freight 5, fuel 1, area 5, fuel 1", 10_50, []int64{single, double, both}},
+		{"freight 5, fuel 1, area 5, fuel 1", 12_00, nil},
+		{"freight 5, fuel 1, unknown 5, fuel 1", 5_50, []int64{single}},
+		{"freight 5, address_correction 5, fuel 1, fuel 1", 5_50, []int64{single, both}},
+		{"freight 5, address_correction 5, fuel 1, fuel 1", 6_00, nil},
+		{"freight 5, area 5, tax 1, tax 1", 10_00, []int64{single, both}},
+		{"freight 5, tax 1, area 5, tax 1", 10_00, []int64{single}},
 	} {
-		for rates, repeated := range map[int64]bool{1 << 10: true, 1<<10 | 1<<17: true, 1 << 20: false, 1<<13 | 1<<20: false} {
-			lines := statement(t, text)
+		for _, rates := range []int64{single, double, both} {
+			lines, l := statement(t, tt.text), label(func(l *reconcile.Label) { l.Cost = usd(tt.quote) })
 			for i := range lines {
 				lines[i].Invoice = &reconcile.InvoiceSums{FuelRates: rates, TaxRates: rates}
 			}
-			found := outcome(tolerating(nil).Judge(reconcile.Group{Labels: []reconcile.Label{label()}, Charges: lines}))
-			require.Equal(t, repeated, strings.Contains(found, "possible_duplicate_line I1 1.00"), "%s at rates %b: %s", text, rates, found)
+			found := outcome(tolerating(nil).Judge(reconcile.Group{Labels: []reconcile.Label{l}, Charges: lines}))
+			require.Equal(t, slices.Contains(tt.repeatedAt, rates), strings.Contains(found, "possible_duplicate_line I1 1.00"),
+				"%s, quoted at %d, with rates %b: %s", tt.text, tt.quote, rates, found)
 		}
 	}
 }

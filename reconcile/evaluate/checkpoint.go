@@ -33,7 +33,7 @@ type checkpoint struct {
 
 const (
 	// checkpointVersion must be raised when the matching rules change.
-	checkpointVersion = 9
+	checkpointVersion = 10
 	// commitLag is far longer than a purchase or void takes to commit after its timestamp.
 	commitLag = time.Hour
 	// auditEvery bounds how long a manual change to old rows can go unnoticed.

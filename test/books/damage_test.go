@@ -16,7 +16,7 @@ type specimen struct {
 	id        int
 	account   string
 	taxRate   int64 // in percent
-	fuelRate  int64 // in basis points
+	fuelRate  int64 // of the current parcel, in basis points
 	purchases []purchase
 	invoices  [3]*specimenInvoice
 	serial    int
@@ -56,7 +56,10 @@ func newSpecimen(rng *rand.Rand, l layout, id, position int) *specimen {
 	}
 	// Half of the specimens raise some of their prices, by 0.1% to 60%.
 	share, permille := rng.Float64()*float64(rng.IntN(2)), 1+rng.Int64N([]int64{30, 250, 600}[rng.IntN(3)])
+	// Some accounts have a second service with half the fuel rate, whose repeated fuel adds up to the first one's rate.
+	rates := []int64{s.fuelRate, s.fuelRate / 2}[:1+rng.IntN(2)]
 	for range 4 + rng.IntN(16) {
+		s.fuelRate = rates[rng.IntN(len(rates))]
 		if rng.Float64() < share {
 			s.ship(permille)
 		} else {
@@ -143,8 +146,12 @@ func (s *specimen) ship(permille int64) {
 		s.bill(0, p.tracking, p.bought-day(3+s.rng.IntN(400)), s.priced(charges...)...)
 		return
 	}
+	printed := s.priced(charges...)
+	if last := len(printed) - 1; last > 1 && s.oneIn(2) { // The fuel is printed before the surcharges.
+		printed[1], printed[last] = printed[last], printed[1]
+	}
 	for _, number := range numbers {
-		s.bill(0, number, p.bought, s.priced(charges...)...)
+		s.bill(0, number, p.bought, printed...)
 	}
 	first.quoted += p.cost
 	first.excess[p.tracking] += sumCharges(s.priced(charges...))*int64(len(numbers)) - p.cost
