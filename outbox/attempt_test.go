@@ -201,7 +201,7 @@ func TestUnknownOutcome(t *testing.T) {
 		s, id := b.accepted()
 		requireSnooze(t, b.work(id))
 		require.Equal(t, InDoubt, b.row(id).State)
-		require.Equal(t, Answer{Kind: Doubtful, IntentID: id}, b.accept(s))
+		require.Equal(t, Answer{Kind: Doubtful, IntentID: id, Waiting: b.waiting(id)}, b.accept(s))
 		require.NoError(t, b.work(id))
 		require.Equal(t, Purchased, b.row(id).State)
 		require.Equal(t, 1, b.carrier.callCount())

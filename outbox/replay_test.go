@@ -209,7 +209,7 @@ func TestWait(t *testing.T) {
 		requireSnooze(t, b.work(id))
 		a, err = b.box.Wait(ctx, Answer{IntentID: id})
 		require.NoError(t, err)
-		require.Equal(t, Answer{Kind: Doubtful, IntentID: id}, a)
+		require.Equal(t, Answer{Kind: Doubtful, IntentID: id, Waiting: Waiting{Reason: "looking_up", Carrier: "sim", CarrierCode: "timeout"}}, a)
 	})
 
 	t.Run("ADoubtLeftToAPersonIsToldAtOnce", func(t *testing.T) {

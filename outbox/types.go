@@ -45,7 +45,7 @@ type (
 	IntentFilter = query.IntentFilter
 	// Priority decides which of the orders that wait for a carrier account goes first.
 	Priority = query.Priority
-	// Waiting says why an unfinished intent is not being worked on.
+	// Waiting says why an unfinished intent is delayed.
 	Waiting = query.Waiting
 	// Page selects up to Limit rows. After is the id of the previous page's last row, or uuid.Nil for the first page.
 	Page = query.Page

@@ -10,6 +10,7 @@ import (
 	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/intent"
 	"waybill/outbox/internal/machine"
+	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
 )
 
@@ -52,6 +53,9 @@ type Answer struct {
 
 	// Hold is the state of the carrier account while it keeps the unfinished intent waiting, or empty.
 	Hold accountstate.State
+
+	// Waiting says why the unfinished intent is delayed. It has no estimate.
+	Waiting query.Waiting
 
 	// lateReuse is true for KeyReused if the key had been purged.
 	lateReuse bool
@@ -130,7 +134,7 @@ func (s *status) answer(sub Submission) (Answer, error) {
 
 // current returns the intent's result for the caller that ordered it.
 func (s *status) current() (Answer, error) {
-	a := Answer{IntentID: s.IntentID, OtherKey: s.byParcel, Hold: s.hold}
+	a := Answer{IntentID: s.IntentID, OtherKey: s.byParcel, Hold: s.hold, Waiting: s.waiting.Explain(s.State, s.account, s.hold)}
 	switch s.State {
 	case machine.Pending:
 		a.Kind = InProgress

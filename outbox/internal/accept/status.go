@@ -9,6 +9,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/operations/accountid"
 	"waybill/internal/operations/archive"
 	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/accountstate"
@@ -49,6 +50,8 @@ type status struct {
 	requestHash []byte
 	settledBy   machine.Settler
 	hold        accountstate.State
+	account     string
+	waiting     query.WaitingRow
 	labelID     uuid.UUID
 
 	// byParcel is true if the intent has another key, and overlaps if it shares a parcel but has other pieces.
@@ -66,7 +69,7 @@ type status struct {
 // columns reads a query t, its intent i, the key k (which may be purged) and the label l.
 func (s *status) columns() columns.List {
 	s.Label = &query.Label{}
-	return append(query.LabelColumns(s.Label),
+	return append(slices.Concat(query.LabelColumns(s.Label), s.waiting.Columns()),
 		columns.Read("t.n", &s.n),
 		columns.Read("i.intent_id", &s.IntentID),
 		columns.Read("i.caller_id", &s.callerID),
@@ -79,6 +82,7 @@ func (s *status) columns() columns.List {
 		columns.Read("coalesce(i.carrier_message, '')", &s.CarrierMessage),
 		columns.Read("coalesce(i.end_reason, '')", &s.Reason),
 		columns.Read(query.HoldColumn, &s.hold),
+		columns.Read("CASE WHEN i.finished_at IS NULL THEN "+accountid.NameSQL("i.carrier")+" ELSE '' END", &s.account),
 		columns.Read("k.caller_id IS NOT NULL", &s.keyPresent),
 		columns.Read("coalesce(k.response_status, 0)", &s.savedStatus),
 		columns.Read("k.response_body", &s.savedBody))

@@ -114,20 +114,18 @@ var intentColumns = `
 	i.normalized, coalesce(nullif(i.pieces, 1), 0) AS pieces, i.erased_at IS NOT NULL AS erased,
 	` + Settleable + ` AS settleable, ` + nextSearch + ` AS next_search,
 	` + priorityColumn + ` AS priority, ` + metadataColumn("i") + ` AS metadata,
-	` + parkedColumn + ` AS parked, ` + blockedColumn + ` AS blocked`
+	` + parkedColumn + ` AS parked, ` + blockedColumn + ` AS blocked, ` + failureColumn + ` AS failure`
 
 // intentRow is an intent and the values from which [Intent.Parcel] and [Intent.Waiting] are filled in.
 type intentRow struct {
 	Intent
 	Parcel
-
-	Parked  []string
-	Blocked string
+	WaitingRow
 }
 
 func scanIntent(row pgx.CollectableRow) (Intent, error) {
 	i, err := pgx.RowToStructByNameLax[intentRow](row)
 	i.Intent.Parcel = i.Parcel
-	i.setWaiting(i.Parked, i.Blocked)
+	i.Waiting = i.Explain(i.State, i.Carrier, i.Hold)
 	return i.Intent, err
 }

@@ -6,6 +6,7 @@ import (
 
 	"waybill/internal/operations/accountid"
 	"waybill/internal/platform/bykey"
+	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/machine"
@@ -21,13 +22,17 @@ const (
 	PriorityLow    Priority = "low"
 )
 
-// Waiting says why an unfinished intent is not being worked on.
+// Waiting says why an unfinished intent is delayed.
 type Waiting struct {
-	// Reason is empty unless the intent waits for a carrier account, a newer worker or an earlier version.
+	// Reason is empty unless the intent waits for a carrier account, a retry, a lookup, a newer worker or an earlier version.
 	Reason string
 
 	// Carrier is the account. While an order collects quotes, it may differ from the order's carrier.
 	Carrier string
+
+	// CarrierCode and CarrierMessage come from this order's latest failed call to Carrier. The message is redacted, but
+	// must not be logged, because redaction can miss personal data.
+	CarrierCode, CarrierMessage string
 
 	// Ahead is the number of waiting requests that go first, and Estimate the expected time until the
 	// intent's turn, or 0 if it is unknown. Lists fill in neither.
@@ -68,17 +73,56 @@ var blockedColumn = `CASE
 	ELSE ''
 END`
 
-// setWaiting interprets parkedColumn and blockedColumn. An order that is not parked may still be held, while
+// failureColumn selects a reason, and the code and message of the latest failed call, for an intent i that Waybill is
+// still trying to finish. A call is ignored once the order has changed its choice or an operator has settled it. Unsent
+// calls are ignored too, and so are late results, which have either another outcome or no text. The message of
+// a network error is left out, because it may name an internal host, which only operators may see.
+const failureColumn = `CASE WHEN i.finished_at IS NULL AND i.calls > 0 AND i.settled_by IS DISTINCT FROM 'person' THEN (
+	SELECT ARRAY[CASE
+		WHEN i.state = 'in_doubt' THEN 'looking_up'
+		WHEN (SELECT d.memory @> '{"health": {"in_outage": true}}' FROM dispatch_accounts AS d WHERE d.carrier = i.carrier) THEN 'carrier_down'
+		ELSE 'retrying'
+	END, c.carrier_code, CASE WHEN c.carrier_code IN ('not_sent', 'no_answer') THEN '' ELSE c.carrier_message END]
+	FROM (
+		SELECT c.kind, c.carrier_code, c.carrier_message FROM carrier_calls AS c
+		WHERE c.intent_id = i.intent_id AND CASE c.kind
+			WHEN 'buy' THEN c.outcome IN ('not_bought', 'unknown') AND c.reason <> '` + string(machine.NotBegun) + `'
+				OR c.outcome = 'rejected' AND c.carrier_code || c.carrier_message <> ''
+			WHEN 'settle' THEN c.outcome IN ('failed_over', 'returned', 'ranked', 'looking_up', 'not_bought_try_again')
+		END
+		ORDER BY c.call_id + 0 DESC LIMIT 1
+	) AS c
+	WHERE c.kind = 'buy'
+) END`
+
+// WaitingRow holds the values from which [Waiting] is derived.
+type WaitingRow struct {
+	Parked, Failure []string
+	Blocked         string
+}
+
+// Columns reads the row for an intent i.
+func (r *WaitingRow) Columns() columns.List {
+	return columns.List{columns.Read(parkedColumn, &r.Parked), columns.Read(failureColumn, &r.Failure), columns.Read(blockedColumn, &r.Blocked)}
+}
+
+// Explain returns why an intent at the given account waits. An order that is not parked may still be held, while
 // it waits out the response that caused the hold.
-func (i *Intent) setWaiting(parked []string, blocked string) {
+func (r *WaitingRow) Explain(state machine.State, account string, hold accountstate.State) (w Waiting) {
 	switch {
-	case i.State == machine.Pending && i.Hold != "" && (parked == nil || blocked != ""):
-		i.Waiting = Waiting{Carrier: i.Carrier, Reason: string(i.Hold)}
-	case blocked != "":
-		i.Waiting = Waiting{Carrier: i.Carrier, Reason: blocked}
-	case parked != nil:
-		i.Waiting = Waiting{Carrier: parked[0], Reason: parked[1]}
+	case state == machine.Pending && hold != "" && (r.Parked == nil || r.Blocked != ""):
+		w = Waiting{Carrier: account, Reason: string(hold)}
+	case r.Blocked != "":
+		w = Waiting{Carrier: account, Reason: r.Blocked}
+	case r.Parked != nil:
+		w = Waiting{Carrier: r.Parked[0], Reason: r.Parked[1]}
+	case r.Failure != nil:
+		w = Waiting{Carrier: account, Reason: r.Failure[0]}
 	}
+	if r.Failure != nil && w.Carrier == account {
+		w.CarrierCode, w.CarrierMessage = r.Failure[1], r.Failure[2]
+	}
+	return w
 }
 
 // maxAhead bounds the tickets that one estimate counts.
@@ -89,7 +133,8 @@ const maxAhead = 20_000
 // intent's own. The estimate is optional: after an error it stays empty.
 func (r *Reader) estimateWait(ctx context.Context, i *Intent) {
 	switch policy.Reason(i.Waiting.Reason) {
-	case "", "lost_commits", "account_removed", "worker_outdated", "earlier_version", policy.Paused, policy.OutOfFunds, policy.BadCredentials, policy.CarrierDown:
+	case "", "lost_commits", "account_removed", "worker_outdated", "earlier_version", "retrying", "looking_up",
+		policy.Paused, policy.OutOfFunds, policy.BadCredentials, policy.CarrierDown:
 		return
 	default:
 	}
