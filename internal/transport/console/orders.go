@@ -73,6 +73,7 @@ func (p *parcel) redact(user role) {
 	s := &p.Shipment
 	if !user.has(support) {
 		s.ShipFrom, s.ShipTo, s.ReturnAddress, s.References, p.CarrierMessage = carrier.Address{}, carrier.Address{}, nil, [2]string{}, ""
+		p.Waiting.CarrierMessage = ""
 	}
 	if !user.has(viewer) {
 		p.Findings = nil

@@ -35,6 +35,23 @@ func TestOrderPageSaysWhatItWaitsFor(t *testing.T) {
 	require.Contains(t, page(), "waiting for sim.</strong> The account is paused until an operator resumes it. It was ordered 3 h ago. </p>")
 }
 
+func TestOrderPageShowsTheLastErrorToThoseWhoSeeAddresses(t *testing.T) {
+	t.Parallel()
+	f := setup(t, Settings{})
+	v := f.signIn(caller.Operator)
+	id := v.doubtful("1", "")
+	v.post("/doubt/settle", "item", id+":1", "verdict", "not_bought_try_again", "why", "Checked")
+	v.exec(`
+		UPDATE label_intents SET calls = 1, first_called_at = now();
+		INSERT INTO carrier_calls (intent_id, kind, outcome, reason, carrier_code, carrier_message)
+		SELECT intent_id, 'buy', 'not_bought', 'proved_not_bought', 'E1', '<b>No phone' FROM label_intents`)
+	for scope, want := range map[caller.Scope]string{caller.Operator: "&lt;b&gt;No phone", caller.Support: "&lt;b&gt;No phone", caller.FinanceRead: "E1"} {
+		body := f.signIn(scope).get("/orders/" + id).body
+		require.Contains(t, body, waits["retrying"], scope)
+		require.Contains(t, body, "Last error: <q>"+want+"</q>", scope)
+	}
+}
+
 func TestTimelineExplainsChoices(t *testing.T) {
 	t.Parallel()
 	v := setup(t, Settings{}).signIn(caller.FinanceRead)

@@ -258,7 +258,7 @@ var reasons = map[string]string{ //nolint:gosec // G101: bad_credentials is a re
 	"unsuitable_packaging": "This alternative does not offer the order's packaging under the same code.",
 }
 
-// waits explains why an intent is queued for its account, and what ends the wait.
+// waits explains why an intent is waiting, and what ends the wait.
 var waits = map[string]string{ //nolint:gosec // G101: bad_credentials is a reason code.
 	"paused":          "The account is paused until an operator resumes it.",
 	"spend_limit":     "The account has reached its daily spend limit. Purchases continue when its day ends or the limit is raised.",
@@ -275,6 +275,8 @@ var waits = map[string]string{ //nolint:gosec // G101: bad_credentials is a reas
 	"earlier_version": "An earlier version of the parcel is unfinished. Settle or cancel it.",
 	"spend_reserved":  "Purchases in flight have reserved the rest of the daily spend limit.",
 	"queued":          "It is in the account's queue.",
+	"retrying":        "The last call failed, and Waybill will try again.",
+	"looking_up":      "Waybill is asking the carrier whether it sold the label.",
 }
 
 // leftOffReasons says why a label is not on a manifest. Other codes are plain words.
