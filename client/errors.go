@@ -142,7 +142,7 @@ type Problem struct {
 	CarrierCode    string `json:"carrier_code,omitzero"`
 	CarrierMessage string `json:"carrier_message,omitzero"`
 
-	// Reason says why an order ended, such as "cancelled", or names the account state that keeps it waiting.
+	// Reason says why an order ended, such as "cancelled", or why it is waiting, such as "carrier_down".
 	Reason string `json:"reason,omitzero"`
 
 	// Unprintable lists the labels that made [Client.Print] fail.

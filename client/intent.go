@@ -89,7 +89,7 @@ type Intent struct {
 	// Pieces is the number of pieces of a multi-piece order, or 0.
 	Pieces int `json:"pieces,omitzero"`
 
-	// Waiting is set while the intent is queued for a carrier account.
+	// Waiting is set while the intent waits for a carrier account, a retry or a lookup.
 	Waiting Waiting `json:"waiting,omitzero"`
 
 	// Metadata is nil if the order has none or is erased, and in lists of all callers.
@@ -106,6 +106,10 @@ type Waiting struct {
 
 	// Carrier is the account. While an order collects quotes, it may be any of its choices.
 	Carrier string `json:"carrier"`
+
+	// CarrierCode and CarrierMessage are the error of this order's latest failed call to Carrier, if any.
+	CarrierCode    string `json:"carrier_code,omitzero"`
+	CarrierMessage string `json:"carrier_message,omitzero"`
 
 	// Ahead is the number of waiting requests that go first. EstimatedSeconds is the expected time until
 	// the intent's turn. Both are 0 in lists, and if they are unknown.

@@ -1,6 +1,7 @@
 package order
 
 import (
+	"cmp"
 	"fmt"
 	"time"
 
@@ -41,6 +42,8 @@ func (r Result) Err() error {
 		if r.Hold != "" {
 			detail = fmt.Sprintf(
 				"The order is waiting because the carrier account's state is %s. Retry with the same key, or cancel the order.", r.Hold)
+		} else if r.Waiting.Reason != "" {
+			detail = fmt.Sprintf("The order is waiting with the reason %s. Retry with the same key, or cancel the order.", r.Waiting.Reason)
 		}
 		refused = problem.Refuse(problem.RequestInProgress, detail).After(RetryInProgress)
 		refused.Document.Reason = string(r.Hold)
@@ -64,6 +67,8 @@ func (r Result) Err() error {
 	default:
 		return fmt.Errorf("no answer for %q", r.Kind)
 	}
+	refused.Document.Reason = cmp.Or(refused.Document.Reason, r.Waiting.Reason)
+	refused.Document.CarrierCode, refused.Document.CarrierMessage = r.Waiting.CarrierCode, r.Waiting.CarrierMessage
 	if r.IntentID != uuid.Nil { // The id of another caller's intent is withheld.
 		refused.Document.IntentID = r.IntentID.String()
 	}

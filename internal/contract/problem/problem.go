@@ -28,7 +28,7 @@ type Document struct {
 	CarrierCode    string               `json:"carrier_code,omitzero"`
 	CarrierMessage string               `json:"carrier_message,omitzero"`
 
-	// Reason says why an intent ended without a label, or why its account holds it.
+	// Reason says why an intent ended without a label, or why it is waiting.
 	Reason string `json:"reason,omitzero"`
 
 	Unprintable []Unprintable `json:"unprintable,omitzero"`

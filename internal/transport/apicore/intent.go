@@ -51,10 +51,12 @@ type IntentBody struct {
 	Timeline []EventBody `json:"timeline,omitempty"`
 }
 
-// waitingBody says what a parked intent waits for.
+// waitingBody says what an unfinished intent waits for.
 type waitingBody struct {
 	Reason           string `json:"reason"`
 	Carrier          string `json:"carrier"`
+	CarrierCode      string `json:"carrier_code,omitzero"`
+	CarrierMessage   string `json:"carrier_message,omitzero"`
 	Ahead            *int   `json:"ahead,omitzero"`
 	EstimatedSeconds int    `json:"estimated_seconds,omitzero"`
 }
@@ -64,6 +66,7 @@ func newWaitingBody(w outbox.Waiting) waitingBody {
 		return waitingBody{}
 	}
 	body := waitingBody{Reason: w.Reason, Carrier: w.Carrier, EstimatedSeconds: int(math.Ceil(w.Estimate.Seconds()))}
+	body.CarrierCode, body.CarrierMessage = w.CarrierCode, w.CarrierMessage
 	if w.Ahead > 0 || w.Estimate > 0 { // Without an estimate, 0 may mean that the queue was not counted.
 		body.Ahead = &w.Ahead
 	}

@@ -53,7 +53,7 @@ func (c *Core) Wait(ctx context.Context, limit time.Duration, answer outbox.Answ
 	case err != nil:
 		return answer
 	case later.Kind == outbox.InProgress:
-		answer.Hold = later.Hold
+		answer.Hold, answer.Waiting = later.Hold, later.Waiting
 		return answer
 	}
 	return later

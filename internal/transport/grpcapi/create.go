@@ -163,6 +163,9 @@ func (s *server) respond(ctx context.Context, c *call, item *order.Item, waitUnt
 		intent := &waybillv1.PendingIntent{
 			IntentId: result.IntentID.String(), State: waybillv1.IntentState_INTENT_STATE_PENDING, AccountState: string(result.Hold),
 		}
+		if w := result.Waiting; w.Reason != "" {
+			intent.Waiting = &waybillv1.Waiting{Reason: w.Reason, Carrier: w.Carrier, CarrierCode: w.CarrierCode, CarrierMessage: w.CarrierMessage}
+		}
 		if result.Kind == outbox.Doubtful {
 			intent.State = waybillv1.IntentState_INTENT_STATE_IN_DOUBT
 		}

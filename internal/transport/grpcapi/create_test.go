@@ -291,3 +291,19 @@ func TestAPendingIntentNamesItsPausedAccount(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "paused", res.GetIntent().GetAccountState())
 }
+
+func TestAPendingIntentHasTheCarriersLastMessage(t *testing.T) {
+	t.Parallel()
+	r := setup(t)
+	result := r.createLater("1")
+	_, err := r.db.Exec(t.Context(), `
+		UPDATE label_intents SET calls = 1, first_called_at = now();
+		INSERT INTO carrier_calls (intent_id, kind, outcome, reason, carrier_code, carrier_message)
+		SELECT intent_id, 'buy', 'not_bought', 'proved_not_bought', 'E1', 'No phone' FROM label_intents`)
+	require.NoError(t, err)
+	r.stop()
+	res, err := result()
+	require.NoError(t, err)
+	w := res.GetIntent().GetWaiting()
+	require.Equal(t, []string{"retrying", "sim", "E1", "No phone"}, []string{w.GetReason(), w.GetCarrier(), w.GetCarrierCode(), w.GetCarrierMessage()})
+}

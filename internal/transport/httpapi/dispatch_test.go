@@ -72,6 +72,31 @@ func TestIntentSaysWhatItWaitsFor(t *testing.T) {
 	require.NotContains(t, b.ask(t, "DELETE /v1/intents/"+second.String(), "").body, "waiting")
 }
 
+func TestIntentAndRetryHaveTheCarriersLastMessage(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	o := b.order()
+	id := b.accepted(t, o)
+	b.sql(t, `
+		UPDATE label_intents SET calls = 1, first_called_at = now();
+		INSERT INTO carrier_calls (intent_id, kind, outcome, reason, carrier_code, carrier_message)
+		SELECT intent_id, 'buy', 'not_bought', 'proved_not_bought', 'E1', 'No phone' FROM label_intents`)
+	check := func(code problem.Code, reason string) {
+		t.Helper()
+		want := `{"reason":"` + reason + `","carrier":"sim","carrier_code":"E1","carrier_message":"No phone"}`
+		require.JSONEq(t, want, gjson.Get(b.get(t, intentsPath+"/"+id.String()).body, "waiting").Raw)
+		require.JSONEq(t, want, gjson.Get(b.get(t, fmt.Sprint(intentsPath, "?order_id=", o.id)).body, "intents.0.waiting").Raw)
+		doc := b.post(t, o).requireProblem(t, code)
+		require.Equal(t, []string{reason, "E1", "No phone"}, []string{doc.Reason, doc.CarrierCode, doc.CarrierMessage})
+		require.NotContains(t, doc.Detail, "No phone", "the detail is part of the error's text, which may be logged")
+	}
+	check(problem.RequestInProgress, "retrying")
+	b.sql(t, `INSERT INTO dispatch_accounts (carrier, memory) VALUES ('sim', '{"health": {"state": "down", "in_outage": true}}')`)
+	check(problem.RequestInProgress, "carrier_down")
+	b.sql(t, `UPDATE label_intents SET state = 'in_doubt', settled_by = 'lookup', open_calls = 1`)
+	check(problem.PurchaseInDoubt, "looking_up")
+}
+
 func TestCallersSeeTheirQuotes(t *testing.T) {
 	t.Parallel()
 	b := setup(t)

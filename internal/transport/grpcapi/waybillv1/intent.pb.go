@@ -89,7 +89,9 @@ type PendingIntent struct {
 	// Pending or in doubt.
 	State IntentState `protobuf:"varint,2,opt,name=state,proto3,enum=waybill.v1.IntentState" json:"state,omitempty"`
 	// Set if the carrier account is known to hold the order, such as `paused` or `out_of_funds`.
-	AccountState  string `protobuf:"bytes,3,opt,name=account_state,json=accountState,proto3" json:"account_state,omitempty"`
+	AccountState string `protobuf:"bytes,3,opt,name=account_state,json=accountState,proto3" json:"account_state,omitempty"`
+	// Set if the order is known to be waiting. It has no estimate.
+	Waiting       *Waiting `protobuf:"bytes,4,opt,name=waiting,proto3" json:"waiting,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -143,6 +145,13 @@ func (x *PendingIntent) GetAccountState() string {
 		return x.AccountState
 	}
 	return ""
+}
+
+func (x *PendingIntent) GetWaiting() *Waiting {
+	if x != nil {
+		return x.Waiting
+	}
+	return nil
 }
 
 // A stored order to buy one label. Codes that are strings may get new values.
@@ -455,7 +464,7 @@ func (x *Intent) GetCancelledBy() string {
 	return ""
 }
 
-// What a queued order waits for.
+// What an unfinished order waits for.
 type Waiting struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
 	// Such as `request_limit`, `spend_limit` or `carrier_down`.
@@ -465,8 +474,11 @@ type Waiting struct {
 	Ahead *int32 `protobuf:"varint,3,opt,name=ahead,proto3,oneof" json:"ahead,omitempty"`
 	// The expected time until the order's turn, or 0 if it is unknown.
 	EstimatedSeconds int32 `protobuf:"varint,4,opt,name=estimated_seconds,json=estimatedSeconds,proto3" json:"estimated_seconds,omitempty"`
-	unknownFields    protoimpl.UnknownFields
-	sizeCache        protoimpl.SizeCache
+	// The error of this order's latest failed call to `carrier`, without personal data.
+	CarrierCode    string `protobuf:"bytes,5,opt,name=carrier_code,json=carrierCode,proto3" json:"carrier_code,omitempty"`
+	CarrierMessage string `protobuf:"bytes,6,opt,name=carrier_message,json=carrierMessage,proto3" json:"carrier_message,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Waiting) Reset() {
@@ -525,6 +537,20 @@ func (x *Waiting) GetEstimatedSeconds() int32 {
 		return x.EstimatedSeconds
 	}
 	return 0
+}
+
+func (x *Waiting) GetCarrierCode() string {
+	if x != nil {
+		return x.CarrierCode
+	}
+	return ""
+}
+
+func (x *Waiting) GetCarrierMessage() string {
+	if x != nil {
+		return x.CarrierMessage
+	}
+	return ""
 }
 
 // A carrier call or a decision.
@@ -644,11 +670,12 @@ var File_waybill_v1_intent_proto protoreflect.FileDescriptor
 const file_waybill_v1_intent_proto_rawDesc = "" +
 	"\n" +
 	"\x17waybill/v1/intent.proto\x12\n" +
-	"waybill.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16waybill/v1/order.proto\"\x80\x01\n" +
+	"waybill.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16waybill/v1/order.proto\"\xaf\x01\n" +
 	"\rPendingIntent\x12\x1b\n" +
 	"\tintent_id\x18\x01 \x01(\tR\bintentId\x12-\n" +
 	"\x05state\x18\x02 \x01(\x0e2\x17.waybill.v1.IntentStateR\x05state\x12#\n" +
-	"\raccount_state\x18\x03 \x01(\tR\faccountState\"\x8b\n" +
+	"\raccount_state\x18\x03 \x01(\tR\faccountState\x12-\n" +
+	"\awaiting\x18\x04 \x01(\v2\x13.waybill.v1.WaitingR\awaiting\"\x8b\n" +
 	"\n" +
 	"\x06Intent\x12\x1b\n" +
 	"\tintent_id\x18\x01 \x01(\tR\bintentId\x12-\n" +
@@ -692,12 +719,14 @@ const file_waybill_v1_intent_proto_rawDesc = "" +
 	"\fcancelled_by\x18  \x01(\tR\vcancelledBy\x1a;\n" +
 	"\rMetadataEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
-	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\x8d\x01\n" +
+	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01\"\xd9\x01\n" +
 	"\aWaiting\x12\x16\n" +
 	"\x06reason\x18\x01 \x01(\tR\x06reason\x12\x18\n" +
 	"\acarrier\x18\x02 \x01(\tR\acarrier\x12\x19\n" +
 	"\x05ahead\x18\x03 \x01(\x05H\x00R\x05ahead\x88\x01\x01\x12+\n" +
-	"\x11estimated_seconds\x18\x04 \x01(\x05R\x10estimatedSecondsB\b\n" +
+	"\x11estimated_seconds\x18\x04 \x01(\x05R\x10estimatedSeconds\x12!\n" +
+	"\fcarrier_code\x18\x05 \x01(\tR\vcarrierCode\x12'\n" +
+	"\x0fcarrier_message\x18\x06 \x01(\tR\x0ecarrierMessageB\b\n" +
 	"\x06_ahead\"\xa7\x02\n" +
 	"\rTimelineEntry\x12*\n" +
 	"\x02at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x02at\x12\x12\n" +
@@ -748,21 +777,22 @@ var file_waybill_v1_intent_proto_goTypes = []any{
 }
 var file_waybill_v1_intent_proto_depIdxs = []int32{
 	0,  // 0: waybill.v1.PendingIntent.state:type_name -> waybill.v1.IntentState
-	0,  // 1: waybill.v1.Intent.state:type_name -> waybill.v1.IntentState
-	6,  // 2: waybill.v1.Intent.priority:type_name -> waybill.v1.Priority
-	7,  // 3: waybill.v1.Intent.created_at:type_name -> google.protobuf.Timestamp
-	7,  // 4: waybill.v1.Intent.buy_by:type_name -> google.protobuf.Timestamp
-	7,  // 5: waybill.v1.Intent.finished_at:type_name -> google.protobuf.Timestamp
-	3,  // 6: waybill.v1.Intent.waiting:type_name -> waybill.v1.Waiting
-	7,  // 7: waybill.v1.Intent.next_search_at:type_name -> google.protobuf.Timestamp
-	4,  // 8: waybill.v1.Intent.timeline:type_name -> waybill.v1.TimelineEntry
-	5,  // 9: waybill.v1.Intent.metadata:type_name -> waybill.v1.Intent.MetadataEntry
-	7,  // 10: waybill.v1.TimelineEntry.at:type_name -> google.protobuf.Timestamp
-	11, // [11:11] is the sub-list for method output_type
-	11, // [11:11] is the sub-list for method input_type
-	11, // [11:11] is the sub-list for extension type_name
-	11, // [11:11] is the sub-list for extension extendee
-	0,  // [0:11] is the sub-list for field type_name
+	3,  // 1: waybill.v1.PendingIntent.waiting:type_name -> waybill.v1.Waiting
+	0,  // 2: waybill.v1.Intent.state:type_name -> waybill.v1.IntentState
+	6,  // 3: waybill.v1.Intent.priority:type_name -> waybill.v1.Priority
+	7,  // 4: waybill.v1.Intent.created_at:type_name -> google.protobuf.Timestamp
+	7,  // 5: waybill.v1.Intent.buy_by:type_name -> google.protobuf.Timestamp
+	7,  // 6: waybill.v1.Intent.finished_at:type_name -> google.protobuf.Timestamp
+	3,  // 7: waybill.v1.Intent.waiting:type_name -> waybill.v1.Waiting
+	7,  // 8: waybill.v1.Intent.next_search_at:type_name -> google.protobuf.Timestamp
+	4,  // 9: waybill.v1.Intent.timeline:type_name -> waybill.v1.TimelineEntry
+	5,  // 10: waybill.v1.Intent.metadata:type_name -> waybill.v1.Intent.MetadataEntry
+	7,  // 11: waybill.v1.TimelineEntry.at:type_name -> google.protobuf.Timestamp
+	12, // [12:12] is the sub-list for method output_type
+	12, // [12:12] is the sub-list for method input_type
+	12, // [12:12] is the sub-list for extension type_name
+	12, // [12:12] is the sub-list for extension extendee
+	0,  // [0:12] is the sub-list for field type_name
 }
 
 func init() { file_waybill_v1_intent_proto_init() }
