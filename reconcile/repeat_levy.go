@@ -82,18 +82,20 @@ func (s *subject) leviesFitOn(c *Charge, e *entry, isBase func(*Charge) bool) bo
 // that each is owed for its share. The label's quote decides if it can, and otherwise the invoice's other parcels do.
 func (s *subject) possibleRates(c *Charge, bases []*Charge, n int) (once, each bool) {
 	base := sum(bases).Cents
-	if excess, known := s.excess(); known && slices.Contains(priceOf(s.prices), c) && 2*excess >= c.Amount.Cents {
-		// Fuel that was not quoted must be levied on charges that were not quoted.
-		corrections := sum(filter(bases, func(o *Charge) bool { return classOf(o.Line) == classCorrection })).Cents
-		unquoted := corrections + (excess-c.Amount.Cents)/int64(len(s.prices))
-		if 10*unquoted < 9*base/int64(n) {
-			return true, false
-		}
-		if excess == c.Amount.Cents {
-			return false, true
-		}
+	once, each = c.invoiceHasRate(c.Amount.Cents, base), c.invoiceHasRate(c.Amount.Cents*int64(n), base)
+	excess, known := s.excess()
+	if !known || !slices.Contains(priceOf(s.prices), c) || 2*excess < c.Amount.Cents {
+		return once, each
 	}
-	return c.invoiceHasRate(c.Amount.Cents, base), c.invoiceHasRate(c.Amount.Cents*int64(n), base)
+	corrections := sum(filter(bases, func(o *Charge) bool { return classOf(o.Line) == classCorrection })).Cents
+	switch rest := excess - c.Amount.Cents; {
+	case 10*(corrections+rest/int64(len(s.prices))) < 9*base/int64(n): // Fuel that was not quoted needs charges that were not quoted.
+		return true, false
+	case rest == 0:
+		return false, true
+	default: // A correction may have its own fuel at any rate, unless the rest shows that the first line includes that fuel.
+		return once, each || corrections > 0 && !isNear(c, prorate(rest, base, corrections))
+	}
 }
 
 // invoiceHasRate reports whether other parcels on a levy's invoice pay it at about the rate cents/base.

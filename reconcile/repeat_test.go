@@ -51,6 +51,8 @@ func TestTheQuoteOrOtherParcelsShowWhetherEqualLeviesRepeat(t *testing.T) {
 		{"freight 5, fuel 1, unknown 5, fuel 1", 5_50, []int64{single}},
 		{"freight 5, address_correction 5, fuel 1, fuel 1", 5_50, []int64{single, both}},
 		{"freight 5, address_correction 5, fuel 1, fuel 1", 6_00, nil},
+		{"freight 5, fuel 1, address_correction 5, fuel 1", 5_50, []int64{single}},
+		{"freight 5, fuel 1, address_correction 5, fuel 1", 5_80, nil},
 		{"freight 5, area 5, tax 1, tax 1", 10_00, []int64{single, both}},
 		{"freight 5, tax 1, area 5, tax 1", 10_00, []int64{single}},
 	} {
