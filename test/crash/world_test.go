@@ -289,7 +289,7 @@ func (w *world) turn(d time.Duration) {
 			first_called_at = first_called_at - $1::interval, last_call_until = last_call_until - $1::interval`, d.String())
 	batch.Queue(`UPDATE carrier_accounts SET throttled_until = throttled_until - $1::interval`, d.String())
 	batch.Queue(`UPDATE dispatch_permits SET slot_at = slot_at - $1::interval, expires_at = expires_at - $1::interval`, d.String())
-	batch.Queue(testdb.AgeBreakers+` WHERE (memory -> 'failures')::integer > 1`, 4*time.Hour) // This ends any backoff.
+	batch.Queue(testdb.AgeBreakers+` WHERE (memory -> 'failures')::integer > 0`, 4*time.Hour) // This ends any backoff.
 	if w.aroundJob != nil {
 		batch.Queue(`UPDATE dispatch_tickets SET wake_at = wake_at - $1::interval`, d.String())
 	}

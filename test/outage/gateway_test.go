@@ -1,12 +1,14 @@
 package outage
 
 import (
+	"cmp"
 	"net"
 	"net/http"
 	"net/http/httptest"
 	"path"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -38,6 +40,8 @@ var simulatorFaults = map[failure]simserver.Faults{
 	allRoutes:       {Unavailable: true},
 	upstream:        {Rules: []simserver.Rule{{Fault: simserver.UpstreamOutage}}},
 	unexplained:     {Rules: []simserver.Rule{{Fault: simserver.UnexplainedOutage}}},
+	internalError:   {Rules: []simserver.Rule{{Fault: simserver.UnexplainedOutage}}},
+	shipperRefused:  {Rules: []simserver.Rule{{Fault: simserver.UpstreamOutage}}},
 	purchasesSlowly: {Rules: []simserver.Rule{{Fault: simserver.ErrorBeforeCharge}}},
 }
 
@@ -56,6 +60,9 @@ type gateway struct {
 
 	// active counts the jobs that have not ended and are not waiting here. The clock moves only while there is none.
 	active sync.WaitGroup
+
+	// subset is nil if the failure applies to all orders.
+	subset atomic.Pointer[subset]
 
 	mu       sync.Mutex
 	failure  failure
@@ -84,24 +91,35 @@ func (g *gateway) listen() {
 }
 
 func (g *gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	sells, _ := path.Match(g.account.base+g.account.purchases, r.URL.Path)
+	sells = sells && r.Method == http.MethodPost
+	var order int
 	var f failure
-	if sells, _ := path.Match(g.account.base+g.account.purchases, r.URL.Path); sells && r.Method == http.MethodPost {
-		f = g.delay()
+	some := g.subset.Load()
+	if some != nil {
+		order, f = some.identify(r, sells)
 	}
-	switch f {
-	case purchasesFail, mostPurchasesFail:
+	if sells {
+		f = g.delay(f)
+	}
+	switch {
+	case sells && (f == purchasesFail || f == mostPurchasesFail):
 		http.Error(w, "Service Unavailable", http.StatusServiceUnavailable)
-	case purchasesHang, refused:
+	case sells && (f == purchasesHang || f == refused):
 		panic(http.ErrAbortHandler)
-	default:
+	case some == nil:
 		g.sim.ServeHTTP(w, r)
+	default:
+		if err := some.serve(g.sim, w, r, order, f); err != nil {
+			g.t.Error(err)
+		}
 	}
 }
 
-// delay waits for the end of a purchase, and returns the failure that applies to it.
-func (g *gateway) delay() failure {
+// delay waits for the end of a purchase, and returns the failure that applies to it. own is the failure of its order, if any.
+func (g *gateway) delay(own failure) failure {
 	g.mu.Lock()
-	began := g.failure
+	began := cmp.Or(own, g.failure)
 	takes := map[failure]time.Duration{purchasesSlowly: 3 * time.Second, purchasesHang: g.timeout}[began]
 	c := call{g.now().Add(max(takes, latency)), make(chan struct{})}
 	g.inFlight = append(g.inFlight, c)
@@ -116,7 +134,7 @@ func (g *gateway) delay() failure {
 	if g.ended++; g.failure == mostPurchasesFail && g.ended%4 == 0 {
 		return ""
 	}
-	return g.failure
+	return cmp.Or(own, g.failure)
 }
 
 // respond ends the purchases that are due by the given time, waits for their jobs, and returns their number.

@@ -97,7 +97,9 @@ func (w *world) start(task func() error) {
 }
 
 // order submits n orders at once.
-func (w *world) order(n int, street string) {
+func (w *world) order(n int, street string) { w.submit(n, street, func(*outbox.Submission) {}) }
+
+func (w *world) submit(n int, street string, change func(*outbox.Submission)) {
 	for range n {
 		id := len(w.orders) + 1
 		key := strconv.Itoa(id)
@@ -109,6 +111,7 @@ func (w *world) order(n int, street string) {
 		if w.alternative {
 			s.Fallbacks = &outbox.Fallbacks{Choices: []outbox.Choice{{Carrier: spare.name, Shipment: shipment(spare, street)}}}
 		}
+		change(&s)
 		w.orders = append(w.orders, s)
 		w.start(func() error {
 			_, err := w.box.Accept(w.t.Context(), s)

@@ -167,9 +167,12 @@ func (s Store) Pause(ctx context.Context, name, actor, reason string) error {
 func (s Store) Resume(ctx context.Context, name, actor, reason string) error {
 	return s.audited(ctx, audit.ResumeAccount, name, actor, reason, `
 		UPDATE dispatch_accounts
-		SET down = false, memory = memory - '{doubt,probation,unclear,failure_rate,trial_at}'::text[] || jsonb_build_object(
-			'failures', `+strconv.Itoa(policy.DownAfter)+`, 'trial_next', true, 'health', '{"state": "recovering"}'::jsonb)
-		WHERE carrier = $1 AND (down OR memory ? 'health')`, `
+		SET down = false, memory = memory - '{doubt,probation,unclear,unclear_orders,failure_rate,trial_at}'::text[] #- '{aside,doubt_at}'
+			|| '{"trial_next": true}' || CASE
+				WHEN down OR memory ? 'health' AND NOT memory ? 'aside' -- A failing kind's trial must not stop the other orders.
+				THEN '{"failures": `+strconv.Itoa(policy.DownAfter)+`, "health": {"state": "recovering"}}'::jsonb ELSE '{}'
+			END
+		WHERE carrier = $1 AND (down OR memory ? 'health' OR (memory -> 'failures')::integer > 0)`, `
 		UPDATE carrier_accounts
 		SET paused_by = NULL, paused_at = NULL, pause_reason = '', unreadable_run = 0, throttled_until = NULL, throttled_at = NULL,
 			`+clearFault+`

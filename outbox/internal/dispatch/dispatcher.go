@@ -180,7 +180,7 @@ func (d *Dispatcher) Unmetered(ctx context.Context, a Account, need policy.Need)
 	if now := s.clock(d.cfg.Now()); !s.Unmetered(need, now) && (!credited || !s.Replaces(now)) {
 		return nil, nil
 	}
-	return &Permit{d: d, account: a, granted: d.cfg.Now(), Purchase: need.Buys()}, nil
+	return &Permit{d: d, account: a, granted: d.cfg.Now(), Purchase: need.Buys(), unchecked: s}, nil
 }
 
 // Permit returns a permit for a job that needs one account, or nil. A job that must wait is parked for up

@@ -23,8 +23,8 @@ type Permit struct {
 	// account has a spend limit and no estimate of the price.
 	Purchase, Unpriced bool
 
-	// InOutage is true if the purchase is a trial at an account that fails for other orders.
-	InOutage bool
+	// Trial is true if the purchase tests an account, or a kind of order, for which other orders have failed.
+	Trial bool
 
 	// Degraded is [policy.Account.Degraded] at the time of the grant.
 	Degraded bool
@@ -36,6 +36,9 @@ type Permit struct {
 	holder     uuid.UUID
 	priceClass string
 	stored     bool // It has a row in dispatch_permits.
+
+	// unchecked is the state from which the permit was granted, if that happened before its order was read.
+	unchecked *state
 
 	// refused is set if a request was not sent for lack of a slot.
 	refused atomic.Bool
@@ -51,6 +54,9 @@ const (
 	// defaultPatience is how long a request without a deadline waits for its slot.
 	defaultPatience = 30 * time.Second
 )
+
+// Covers reports whether the permit is valid for an order. If it is not, the order must ask in a [Session].
+func (p *Permit) Covers(t policy.Traits) bool { return p.unchecked == nil || !p.unchecked.SetsAside(t) }
 
 // Reserve waits for the slot of the job's next request, and returns the context for the call. An adapter's
 // first request in that context uses the slot, and each further one waits for its own. Waiting before the

@@ -2,6 +2,7 @@ package dispatch
 
 import (
 	"context"
+	"sync"
 	"time"
 
 	"github.com/google/uuid"
@@ -32,9 +33,6 @@ type record struct {
 	// SaleBegan is when the attempt of the latest sale began.
 	SaleBegan time.Time `json:"sale_began,omitzero"`
 
-	// LastUnclear is the order with the latest unclear refusal. Its own repeats say nothing about the account.
-	LastUnclear uuid.UUID `json:"last_unclear,omitzero"`
-
 	// Described is the account's health for processes that lack its configuration. It is zero while the account is healthy.
 	Described description `json:"health,omitzero"`
 }
@@ -58,9 +56,39 @@ type sale struct {
 	began    time.Time
 }
 
-func (s *state) recordSale(sold *sale) {
-	if sold != nil && (s.clock(sold.began).After(s.SaleBegan) || s.SaleBegan.After(s.now)) {
-		s.Sample, s.SaleBegan = sold.intentID, s.clock(sold.began)
+// unstoredSales holds the latest sale with each set of traits, until the account is next stored.
+type unstoredSales struct {
+	mu     sync.Mutex
+	latest map[policy.Traits]sale
+}
+
+func (u *unstoredSales) add(t policy.Traits, sold sale) {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	if u.latest == nil {
+		u.latest = map[policy.Traits]sale{}
+	}
+	u.latest[t] = sold
+}
+
+func (u *unstoredSales) take() map[policy.Traits]sale {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	taken := u.latest
+	u.latest = nil
+	return taken
+}
+
+func (s *state) recordSales(sales map[policy.Traits]sale) {
+	for traits, sold := range sales {
+		s.Disprove(traits)
+		began := s.clock(sold.began)
+		if began.After(s.SaleBegan) || s.SaleBegan.After(s.now) {
+			s.Sample, s.SaleBegan = sold.intentID, began
+		}
+	}
+	if len(sales) > 0 {
+		s.FindKinds(s.SaleBegan, s.now)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"hash/crc32"
 	"time"
 
 	"github.com/google/uuid"
@@ -16,6 +17,7 @@ import (
 // Report is what an attempt has learned about its account.
 type Report struct {
 	IntentID uuid.UUID
+	Traits   policy.Traits
 
 	// Result is the response to the purchase or preparation that was sent at SentAt, if any.
 	Result carrier.Result
@@ -45,21 +47,22 @@ func (p *Permit) Done(ctx context.Context, r Report) {
 		v = policy.NoVerdict
 	}
 	if v == policy.Sold {
-		p.noteSale(r.IntentID)
+		p.noteSale(r)
 	}
 	if !p.stored && !r.Unclear && (v == policy.Sold || v == policy.Refused || v == policy.NoVerdict) {
 		return
 	}
+	order := policy.OrderID(crc32.ChecksumIEEE(r.IntentID[:]))
 	err := d.observe(ctx, p.account, func(s *Session, a *state) {
 		switch {
 		case r.Result.Outcome == carrier.Unknown && a.now.Sub(a.SaleBegan) > sampleLife:
 			a.Sample = r.IntentID
 		case r.WorksForOthers:
-			a.Unclear = 0
-		case r.Unclear && a.LastUnclear != r.IntentID:
-			a.Unclear, a.LastUnclear = a.Unclear+1, r.IntentID
+			a.Unclear = nil
+		case r.Unclear:
+			a.ObserveUnclear(order)
 		}
-		a.Observe(v, 1, a.now)
+		a.ObserveOrder(order, r.Traits, v, a.now)
 		if label := r.Result.Label; label != nil {
 			a.LearnPrice(p.priceClass, cmp.Or(label.Cost.Cents, r.Quote), a.now)
 		} else if r.Quote > 0 {
@@ -76,9 +79,9 @@ func (p *Permit) Done(ctx context.Context, r Report) {
 }
 
 // noteSale keeps a sale in the process until the account is next stored, in the next round at the latest.
-func (p *Permit) noteSale(intentID uuid.UUID) {
+func (p *Permit) noteSale(r Report) {
 	v := p.d.view(p.account.Name)
-	v.latestSale.Store(&sale{intentID, p.granted})
+	v.unstored.add(r.Traits, sale{r.IntentID, p.granted})
 	if !p.stored {
 		v.sales.Add(1)
 	}
@@ -90,13 +93,13 @@ func (p *Permit) noteSale(intentID uuid.UUID) {
 // observe changes an account after storing the sales that came before.
 func (d *Dispatcher) observe(ctx context.Context, account Account, apply func(*Session, *state)) error {
 	v := d.view(account.Name)
-	sales, latest := int(v.sales.Swap(0)), v.latestSale.Swap(nil)
+	sales, latest := int(v.sales.Swap(0)), v.unstored.take()
 	var waiting, changed bool
 	err := d.apply(ctx, change{account: account, apply: func(s *Session) {
 		a := s.modify(account.Name)
 		before, hadDoubt := a.Health(a.now), a.Doubt > 0
 		a.Observe(policy.Sold, sales, a.now)
-		a.recordSale(latest)
+		a.recordSales(latest)
 		apply(s, a)
 		waiting, changed = len(a.Waiting) > 0, a.Health(a.now) != before || a.Doubt > 0 != hadDoubt
 	}})
@@ -110,14 +113,17 @@ func (d *Dispatcher) observe(ctx context.Context, account Account, apply func(*S
 }
 
 // DoubtResolved takes an unknown outcome off the account's record, because a lookup or a search has found its label.
-func (d *Dispatcher) DoubtResolved(ctx context.Context, name string, callEnded time.Time) error {
+func (d *Dispatcher) DoubtResolved(ctx context.Context, name string, traits policy.Traits, callEnded time.Time) error {
 	d.mu.Lock()
 	account, served := d.served[name]
 	d.mu.Unlock()
 	if !served {
 		return nil
 	}
-	return d.observe(ctx, account, func(_ *Session, a *state) { a.ResolveDoubt(callEnded) })
+	return d.observe(ctx, account, func(_ *Session, a *state) {
+		a.ResolveDoubt(callEnded)
+		a.Disprove(traits)
+	})
 }
 
 // QuoteFailed reports that the carrier failed to quote. If it is down, that counts as its trial.

@@ -73,6 +73,9 @@ func (d *Dispatcher) Round(ctx context.Context) (time.Duration, error) {
 	}
 	for _, a := range accounts {
 		d.view(a.Name).latest.Store(sv.accounts[a.Name])
+		if sv.accounts[a.Name].faultEnded {
+			err = errors.Join(err, d.cfg.Faults.ClearEnded(ctx, a.Name))
+		}
 		if s := sv.accounts[a.Name]; d.view(a.Name).sales.Load() > 0 || s.Described != s.describe() {
 			err = errors.Join(err, d.observe(ctx, a, func(*Session, *state) {}))
 		}
@@ -207,10 +210,18 @@ func (s *Session) release(ctx context.Context, tx pgx.Tx, account string, bulkRo
 	if !a.Releasable(a.now) {
 		return nil
 	}
-	room := columns.Values(policy.Needs, func(need *policy.Need) int { return a.Room(*need, roundSize, a.now) + 1 })
 	bulkLimit := min(max(1, *bulkRoom), roundSize)
-	tickets, err := heads(ctx, tx, account, room, bulkLimit+1)
+	tickets, err := heads(ctx, tx, account, func(need policy.Need) reach {
+		room := a.Room(need, roundSize, a.now)
+		if room > 0 && a.ChoosesTrial(need, a.now) {
+			return reach{all: policy.TrialCandidates, bulk: policy.TrialCandidates, bothEnds: true}
+		}
+		return reach{all: room + 1, bulk: min(room, bulkLimit) + 1, bothEnds: a.Draining}
+	})
 	if err != nil {
+		return err
+	}
+	if moved, err := reclassify(ctx, tx, a, tickets); moved || err != nil {
 		return err
 	}
 	left := map[policy.Need]int{}

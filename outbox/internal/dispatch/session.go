@@ -91,7 +91,15 @@ func (s *Session) Standing(account string, t Ticket) policy.Standing {
 	if p, ok := s.released(account, t); ok && p.purchase {
 		return policy.Standing{}
 	}
+	if a := s.accounts[account]; a != nil {
+		return a.StandingFor(t.Traits, a.now)
+	}
 	return standing(s.accounts, account)
+}
+
+// SetsAside reports whether an order is of a kind that fails at the account.
+func (s *Session) SetsAside(account string, t policy.Traits) bool {
+	return s.accounts[account] != nil && s.accounts[account].SetsAside(t)
 }
 
 func standing(accounts map[string]*state, name string) policy.Standing {
@@ -130,7 +138,11 @@ func (s *Session) Released(account string, t Ticket) bool {
 func (s *Session) Allows(account string, t Ticket) bool {
 	p, ok := s.released(account, t)
 	a := s.accounts[account]
-	return ok && (p.purchase || !t.Need.Buys()) || a.Check(t.Need, a.now) == ""
+	seen := &a.Account
+	if t.Need == policy.Purchase {
+		seen = a.Facing(t.Traits, a.now)
+	}
+	return ok && (p.purchase || !t.Need.Buys()) || seen.Check(a.Classify(t.Work), a.now) == ""
 }
 
 // Ask returns a permit for the work, or nil if it must wait.
@@ -144,8 +156,9 @@ func (s *Session) Ask(account string, t Ticket) *Permit {
 // Take returns a permit even if parked work is ahead. The account must have no obstacle for the work.
 func (s *Session) Take(account string, t Ticket) *Permit {
 	a := s.accounts[account]
+	t.Need = a.Classify(t.Work)
 	permit := &Permit{d: s.d, account: a.config, Purchase: t.Need.Buys(), key: t.Key, holder: t.Holder, priceClass: t.PriceClass}
-	permit.granted, permit.InOutage = s.d.cfg.Now(), a.TrialsOnly(t.Need, a.now) == policy.CarrierDown
+	permit.granted, permit.Trial = s.d.cfg.Now(), t.Need&policy.SetAside != 0 || a.TrialsOnly(t.Need, a.now) == policy.CarrierDown
 	permit.Degraded = a.Degraded(a.now)
 	p, ok := s.released(account, t)
 	grant := policy.Grant{Slot: p.slot}
@@ -194,8 +207,14 @@ func (s *Session) Dismiss(t Ticket) {
 func (s *Session) Park(account string, t Ticket) {
 	s.Dismiss(t)
 	delete(s.writes.unparked, t.Key)
+	a := s.accounts[account]
+	if t.Need = a.Classify(t.Work); t.Need&policy.SetAside != 0 {
+		t.WakeBy(a.now.Add(maxAside))
+	} else if t.Need == policy.Purchase && a.Untested(t.Traits, a.now) && a.Hold(t.Need, a.now) == policy.CarrierDown {
+		t.WakeBy(a.now.Add(2 * policy.TrialEvery)) // A round would make it wait for the whole backoff.
+	}
 	s.writes.parked[t.Key] = ticketRow{Ticket: t, account: account}
-	if a := s.accounts[account]; !slices.Contains(a.Waiting, t.Need) {
+	if !slices.Contains(a.Waiting, t.Need) {
 		a.Waiting = append(a.Waiting, t.Need)
 		s.modify(account) // Saving it tells the waiting intents why.
 	}

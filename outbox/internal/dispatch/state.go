@@ -27,6 +27,9 @@ type state struct {
 
 	// troubled is true if a sale would clear a fault, a throttle or a run of unreadable responses.
 	troubled bool
+
+	// faultEnded is [accountstate.FaultEndedSQL].
+	faultEnded bool
 }
 
 // clock converts the process's time to the database's.
@@ -43,11 +46,12 @@ func (d *Dispatcher) queueLoad(batch *pgx.Batch, accounts []Account, states map[
 	selected := columns.List{
 		columns.Read("c.n", &n),
 		columns.Read("a.paused_by IS NOT NULL", &s.Paused),
-		columns.Read("coalesce(a.fault, '')", &s.Fault),
+		columns.Read("coalesce(CASE WHEN a.fault_intent_id IS NULL THEN a.fault END, '')", &s.Fault), // One order's fault stops no other.
+		columns.Read(accountstate.FaultEndedSQL, &s.faultEnded),
 		columns.Read("a.trial_at", columns.ZeroIfNull(&s.FaultTrialAt)),
 		columns.Read("a.throttled_at", columns.ZeroIfNull(&s.ThrottledSince)),
 		columns.Read("a.throttled_until", columns.ZeroIfNull(&s.ThrottledUntil)),
-		columns.Read("a.fault IS NOT NULL OR a.throttled_at IS NOT NULL OR coalesce(a.unreadable_run, 0) > 0", &s.troubled),
+		columns.Read("num_nonnulls(a.fault, a.fault_intent_id, a.throttled_at) > 0 OR coalesce(a.unreadable_run, 0) > 0", &s.troubled),
 		columns.Read("coalesce(a.daily_limit_cents, 0)", &s.SpendLimit),
 		columns.Read("CASE WHEN a.daily_limit_cents > 0 THEN "+accountstate.ChargedSQL+" ELSE 0 END", &s.Spent),
 		columns.Read("CASE WHEN a.daily_limit_cents > 0 THEN "+accountstate.InFlightSQL+" ELSE 0 END", &s.Reserved),
@@ -68,11 +72,12 @@ func (d *Dispatcher) queueLoad(batch *pgx.Batch, accounts []Account, states map[
 		FROM unnest($1::text[]) WITH ORDINALITY AS c (name, n)
 		LEFT JOIN carrier_accounts AS a ON a.carrier = c.name`,
 		columns.Values(accounts, func(a *Account) string { return a.Name }),
-		columns.Values(policy.Needs, func(n *policy.Need) int16 { return int16(*n) }),
+		columns.Values(policy.StoredNeeds, func(n *policy.Need) int16 { return int16(*n) }),
 	).Query(func(rows pgx.Rows) error {
 		return selected.ForEach(rows, func() error {
 			s.readAt = d.cfg.Now()
 			s.Memory, s.record = memory.Memory, memory.record
+			s.Forget(s.now)
 			s.config = accounts[n-1]
 			s.DoubtBudget, s.Resolves, s.Configuration = s.config.DoubtBudget, s.config.Resolves, s.config.Configuration
 			s.QuietPeriod = s.config.QuietPeriod
@@ -123,9 +128,9 @@ func (d *Dispatcher) read(ctx context.Context, queue func(*pgx.Batch)) error {
 
 // view is what a process keeps of one account between sessions.
 type view struct {
-	// sales counts the unmetered sales that have not been stored yet, and latestSale is nil once it has been.
-	sales      atomic.Int64
-	latestSale atomic.Pointer[sale]
+	// sales counts the unmetered sales that have not been stored yet.
+	sales    atomic.Int64
+	unstored unstoredSales
 
 	credits credits
 

@@ -3,6 +3,8 @@ package dispatch
 import (
 	"context"
 	"encoding/binary"
+	"slices"
+	"strconv"
 	"time"
 
 	"github.com/google/uuid"
@@ -43,6 +45,13 @@ type Ticket struct {
 
 	// WakeAt is when the work is woken in any case. The zero value means never.
 	WakeAt time.Time
+}
+
+// WakeBy ends the work's parking at the given time at the latest.
+func (t *Ticket) WakeBy(at time.Time) {
+	if t.WakeAt.IsZero() || at.Before(t.WakeAt) {
+		t.WakeAt = at
+	}
 }
 
 // OrderedAt returns an order's place in the queue. The orders of a batch are created at the same time, so
@@ -97,6 +106,7 @@ func ticketColumns(t *ticketRow) columns.List {
 		columns.Read("t.need", &t.Need),
 		columns.Read("t.class", &t.Class),
 		columns.Read("t.caller_id", &t.Caller),
+		columns.Read("coalesce(t.traits, array_fill(''::text, ARRAY["+strconv.Itoa(len(t.Traits))+"]))", &t.Traits),
 		columns.Read("t.since", &t.Since),
 		columns.Read("t.price_class", &t.PriceClass),
 		columns.Read("t.quote_cents", &t.Quote),
@@ -104,10 +114,25 @@ func ticketColumns(t *ticketRow) columns.List {
 	}
 }
 
-// heads returns an account's oldest tickets for each need, class and caller: as many as room allows for
-// the need, and no more than bulkRoom if they are bulk purchases. It reads one index entry per ticket returned, however
+// reach says how many of a queue's oldest tickets to read, and with bothEnds, of its newest too. bulk applies to bulk purchases.
+type reach struct {
+	all, bulk int
+	bothEnds  bool
+}
+
+// heads returns an account's next tickets for each need, class and caller. It reads one index entry per ticket returned, however
 // many are parked.
-func heads(ctx context.Context, tx pgx.Tx, account string, room []int, bulkRoom int) ([]ticketRow, error) {
+func heads(ctx context.Context, tx pgx.Tx, account string, reachOf func(policy.Need) reach) ([]ticketRow, error) {
+	const queue = `
+		SELECT * FROM dispatch_tickets
+		WHERE carrier = $1 AND need = lane.need AND class = lane.class AND caller_id = lane.caller_id AND kind = ANY ($3)`
+	const limit = `coalesce((CASE WHEN lane.need <> $5 AND lane.class > $6 THEN $7::integer[] ELSE $2::integer[] END)[lane.need + 1], 0)`
+	var all, bulk []int
+	var bothEnds []bool
+	for need := range slices.Max(policy.StoredNeeds) + 1 {
+		r := reachOf(need)
+		all, bulk, bothEnds = append(all, r.all), append(bulk, r.bulk), append(bothEnds, r.bothEnds)
+	}
 	var t ticketRow
 	selected := append(ticketColumns(&t),
 		columns.Read("t.kind = $4 AND coalesce((SELECT finished_at IS NOT NULL FROM label_intents WHERE intent_id = t.work_id), true)", &t.obsolete))
@@ -123,12 +148,19 @@ func heads(ctx context.Context, tx pgx.Tx, account string, room []int, bulkRoom 
 		)
 		SELECT `+selected.SQL()+`
 		FROM lane, LATERAL (
-			SELECT * FROM dispatch_tickets
-			WHERE carrier = $1 AND need = lane.need AND class = lane.class AND caller_id = lane.caller_id AND kind = ANY ($3)
-			ORDER BY since, work_id
-			LIMIT least(coalesce(($2::integer[])[lane.need + 1], 0), CASE WHEN lane.need <> $5 AND lane.class > $6 THEN $7::integer END)
-		) AS t`, account, room, jobs.Kinds, jobs.BuyLabel{}.Kind(), int16(policy.Request), int16(policy.High), bulkRoom)
-	return pgx.CollectRows(rows, columns.RowTo(selected, &t))
+			(`+queue+` ORDER BY since, work_id LIMIT `+limit+`)
+			UNION ALL
+			(`+queue+` ORDER BY since DESC, work_id DESC LIMIT CASE WHEN ($8::boolean[])[lane.need + 1] THEN `+limit+` ELSE 0 END)
+		) AS t`, account, all, jobs.Kinds, jobs.BuyLabel{}.Kind(), int16(policy.Request), int16(policy.High), bulk, bothEnds)
+	var tickets []ticketRow
+	seen := map[Key]bool{} // The ends of a short queue overlap.
+	err := selected.ForEach(rows, func() error {
+		if !seen[t.Key] {
+			tickets, seen[t.Key] = append(tickets, t), true
+		}
+		return nil
+	})
+	return tickets, err
 }
 
 // route is a group of tickets that wait for one account and may move to the same others.

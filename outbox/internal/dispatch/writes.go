@@ -145,20 +145,22 @@ func (w *writes) queueTickets(batch *pgx.Batch) {
 		columns.Of("quote_cents", "bigint", func(t *ticketRow) int64 { return t.Quote }),
 		columns.Of("retries", "integer", func(t *ticketRow) int { return t.Retries }),
 		columns.Of("wake_at", "timestamptz", func(t *ticketRow) zeronull.Timestamptz { return zeronull.Timestamptz(t.WakeAt) }),
-		columns.Of("route", "text[]::json", func(t *ticketRow) string { return encodeRoute(t.Route) }))
-	const names = `carrier, need, class, caller_id, since, idem_key, price_class, quote_cents, retries, wake_at, route`
+		columns.Of("route", "text[]::json", func(t *ticketRow) string { return encodeList(t.Route) }),
+		columns.Of("traits", "text[]::json", func(t *ticketRow) string { return encodeList(t.Traits[:]) }))
+	const names = `carrier, need, class, caller_id, since, idem_key, price_class, quote_cents, retries, wake_at, route, traits`
 	batch.Queue(`
 		INSERT INTO dispatch_tickets (work_id, kind, `+names+`)
 		SELECT work_id, kind, carrier, need, class, caller_id, since, idem_key, price_class, quote_cents, retries, wake_at,
-			CASE WHEN json_typeof(route) = 'array' THEN ARRAY(SELECT json_array_elements_text(route)) END
+			CASE WHEN json_typeof(route) = 'array' THEN ARRAY(SELECT json_array_elements_text(route)) END,
+			ARRAY(SELECT json_array_elements_text(traits))
 		FROM `+table.As("t")+`
 		ON CONFLICT (work_id, kind) DO UPDATE SET (`+names+`) = (SELECT `+names+` FROM (SELECT excluded.*) AS e)`, table.Args()...)
 	jobs.QueueDelete(batch, columns.Values(rows, func(t *ticketRow) int64 { return t.JobID }))
 }
 
-// encodeRoute uses JSON, because Postgres has no arrays of arrays of different lengths.
-func encodeRoute(route []string) string {
-	encoded, _ := json.Marshal(route, json.FormatNilSliceAsNull(true)) // Account names always encode.
+// encodeList uses JSON, because Postgres has no arrays of arrays of different lengths.
+func encodeList(list []string) string {
+	encoded, _ := json.Marshal(list, json.FormatNilSliceAsNull(true)) // Text from the database always encodes.
 	return string(encoded)
 }
 

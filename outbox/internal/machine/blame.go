@@ -18,9 +18,12 @@ const (
 
 // From these times after its first call, every failure counts against an order, so that none is retried forever.
 const (
-	lonePatience   = 10 * time.Minute // Nothing shows what has caused the order's refusals.
+	LonePatience   = 10 * time.Minute // Nothing shows what has caused the order's refusals.
 	outagePatience = 24 * time.Hour
 )
+
+// minRefusal is how long an unclear refusal must last, because a carrier that fails at random can repeat it a few times.
+const minRefusal = 30 * time.Second
 
 // Unclear reports whether either the order or a problem of the whole account may have caused a refusal.
 func Unclear(res carrier.Result) bool { return res.FaultMayBeOrder || res.AboutOrder && !res.Renew }
@@ -42,13 +45,18 @@ func (p Progress) excuses(res carrier.Result) bool {
 	case p.Blame == BlameAccount:
 		return p.sinceFirstCall() < outagePatience
 	default:
-		return p.AwaitsBlame(res) && p.sinceFirstCall() < lonePatience
+		return p.AwaitsBlame(res) && p.sinceFirstCall() < LonePatience
 	}
+}
+
+// tooEarlyToReject reports whether res would end the order, although its unclear refusal has not lasted long enough.
+func (p Progress) tooEarlyToReject(res carrier.Result) bool {
+	return res.AboutOrder && !p.HasFallback && p.Streak == Streak{responseOf(res), maxRepeats - 1} && p.sinceFirstCall() < minRefusal
 }
 
 // waitOut defers an order whose failure is excused. The delay lets other orders take the account's next trials.
 func (p Progress) waitOut(reason Reason) Conclusion {
-	return p.deferral(reason, min(max(time.Second, p.sinceFirstCall()/2), heldDelay))
+	return p.deferral(reason, min(max(time.Second, p.sinceFirstCall()), heldDelay))
 }
 
 func (p Progress) deferral(reason Reason, delay time.Duration) Conclusion {

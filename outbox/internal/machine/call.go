@@ -19,6 +19,8 @@ func ConcludeCall(before Progress, res carrier.Result, caps carrier.Capabilities
 	excused := before.excuses(res)
 	var streak Streak
 	switch {
+	case policy.waitsOutOutages && before.tooEarlyToReject(res):
+		streak, excused = before.Streak, true
 	case excused && before.AwaitsBlame(res):
 		streak = before.Streak
 	case unreadable, Unclear(res):

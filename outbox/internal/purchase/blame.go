@@ -7,19 +7,18 @@ import (
 
 	"waybill/carrier"
 	"waybill/outbox/internal/dispatch/policy"
+	"waybill/outbox/internal/intent"
 	"waybill/outbox/internal/machine"
+	"waybill/outbox/internal/txn"
 )
 
 // judge concludes a call or a preparation, and keeps its verdict on the account for the dispatcher.
 func (a *Attempt) judge(ctx context.Context, before machine.Progress, res carrier.Result, preparation bool) machine.Conclusion {
 	report := &a.pass.report
-	if a.pass.Permit.InOutage {
+	if a.pass.Permit.Trial {
 		before.Blame = machine.BlameAccount
 	}
-	var evidence machine.Blame
-	if before.AwaitsBlame(res) {
-		evidence = a.investigate(context.WithoutCancel(ctx), preparation && res.AboutOrder)
-	}
+	evidence := a.weigh(context.WithoutCancel(ctx), before, res, preparation)
 	if evidence == machine.BlameOrder && a.pass.Permit.Degraded { // A partial outage lets some sales and quotes through.
 		evidence = machine.BlameUnknown
 	}
@@ -30,12 +29,43 @@ func (a *Attempt) judge(ctx context.Context, before machine.Progress, res carrie
 	if c.Reason == machine.RefusedRepeatedly {
 		res.AccountFault = "" // The order was the cause.
 	}
-	report.Result, report.Verdict = res, verdict(res, &c)
-	report.Unclear, report.WorksForOthers = res.AboutOrder && c.Streak.Count == 1, evidence == machine.BlameOrder
-	if evidence == machine.BlameAccount {
+	report.Result, report.Verdict, report.Traits = res, verdict(res, &c), traitsOf(a.Claim)
+	report.Unclear, report.WorksForOthers = res.AboutOrder && !res.Outage && c.Streak.Count == 1, evidence == machine.BlameOrder
+	if evidence == machine.BlameAccount && res.AboutOrder {
 		report.Verdict = policy.Failed
 	}
 	return c
+}
+
+func traitsOf(c *intent.Claim) policy.Traits {
+	return policy.TraitsOf(c.Lease.Key.Caller, &c.Order.Shipment)
+}
+
+// weigh gathers evidence about the cause of a failure, if the order's fate depends on it.
+func (a *Attempt) weigh(ctx context.Context, before machine.Progress, res carrier.Result, preparation bool) machine.Blame {
+	switch {
+	case machine.Unclear(res) && res.Outage && !a.hasPersisted(ctx, res):
+		return machine.BlameAccount
+	case before.AwaitsBlame(res):
+		return a.investigate(ctx, preparation && res.AboutOrder)
+	case before.Spent() >= policy.DownAfter && res.Outcome != carrier.Bought && !machine.Unclear(res):
+		// One or two orders do not trip the breaker, but must outlast an outage too.
+		if sold, _, _ := a.pass.Permit.SoldSince(ctx, before.LastCallUntil); !sold {
+			return machine.BlameAccount
+		}
+	}
+	return machine.BlameUnknown
+}
+
+// hasPersisted reports whether the order first got this response so long ago that the order itself may be the cause.
+func (a *Attempt) hasPersisted(ctx context.Context, res carrier.Result) (persisted bool) {
+	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
+	defer cancel()
+	err := a.cfg.Txn.DB.QueryRow(ctx, `
+		SELECT coalesce(min(recorded_at) <= now() - $4::interval, false) FROM carrier_calls
+		WHERE intent_id = $1 AND carrier_code = $2 AND carrier_message = $3`,
+		a.Lease.IntentID, res.Code, res.Message, machine.LonePatience).Scan(&persisted)
+	return err == nil && persisted
 }
 
 // Health is what a result says about the carrier. Problems with one order count as refusals, so that they stop no others.

@@ -46,23 +46,26 @@ const requote = -1
 // the order's ticket which accounts to watch.
 func (r *router) prefer(a *applicant) (int, bool) {
 	all := a.Order.Choices
-	var names []string
+	var choices []failover.Choice
 	var indexes []int
 	for _, c := range all.Unpriced(a.Progress) { // Any of them may be the cheapest.
 		if a.wakeBy(c.RequoteAt); c.QuoteDue(a.Progress.Now) {
-			names, indexes = append(names, c.Carrier), append(indexes, requote)
+			choices, indexes = append(choices, c), append(indexes, requote)
 		}
 	}
 	route := all.Route()
 	for _, i := range route {
-		names, indexes = append(names, all.List[i].Carrier), append(indexes, i)
+		choices, indexes = append(choices, all.List[i]), append(indexes, i)
 	}
-	for _, name := range names {
-		if account, known := a.worker.Accounts[name]; known && !account.gateDown() && !slices.Contains(a.ticket.Route, name) {
-			a.ticket.Route = append(a.ticket.Route, name)
+	for _, c := range choices {
+		switch account, known := a.worker.Accounts[c.Carrier]; {
+		case r.session.SetsAside(c.Carrier, a.traitsAt(c)): // A round sees only that the account sells, and would keep waking the order.
+			a.wakeBy(a.Progress.Now.Add(reconsiderInOutage))
+		case known && !account.gateDown() && !slices.Contains(a.ticket.Route, c.Carrier):
+			a.ticket.Route = append(a.ticket.Route, c.Carrier)
 		}
 	}
-	if i, ok := policy.Prefer(names, a.Order.Class, func(name string) policy.Standing { return r.standing(a, name) }); ok {
+	if i, ok := policy.Prefer(choices, a.Order.Class, func(c failover.Choice) policy.Standing { return r.standingOf(a, c) }); ok {
 		return indexes[i], true
 	}
 	if all.CurrentDropped() && len(route) > 0 {
@@ -77,7 +80,10 @@ func (r *router) move(a *applicant, to int) (trial bool) {
 	if to == all.Current {
 		return false
 	}
-	unavailable := func(name string) machine.Reason { return machine.Reason(r.standing(a, name).Reason) }
+	unavailable := func(name string) machine.Reason {
+		first := slices.IndexFunc(all.List, func(c failover.Choice) bool { return c.Carrier == name })
+		return machine.Reason(r.standingOf(a, all.List[first]).Reason)
+	}
 	conclusion, ok := machine.ConcludeMove(a.Progress, columns.Values(all.List, (*failover.Choice).Summary), all.Current, to, unavailable)
 	if !ok {
 		return false
@@ -87,5 +93,18 @@ func (r *router) move(a *applicant, to int) (trial bool) {
 	choice := next.List[to]
 	a.Order.Choices, a.Order.Carrier, a.Order.Request, a.Order.RemoteID = next, choice.Carrier, []byte(choice.Request), ""
 	a.Progress.NotBefore = time.Time{}
-	return r.standing(a, choice.Carrier).Trial
+	a.describeShipment()
+	return r.standingOf(a, choice).Trial
+}
+
+func (r *router) standingOf(a *applicant, c failover.Choice) policy.Standing {
+	return r.standing(a, c.Carrier, a.traitsAt(c))
+}
+
+// traitsAt returns the order's traits with the service of one of its choices.
+func (a *applicant) traitsAt(c failover.Choice) policy.Traits {
+	if c.Request == string(a.Order.Request) {
+		return a.ticket.Traits
+	}
+	return policy.TraitsOf(a.Key.Caller, readShipment([]byte(c.Request)))
 }

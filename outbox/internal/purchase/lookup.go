@@ -32,7 +32,7 @@ func (a *Attempt) lookUp(ctx context.Context) machine.Conclusion {
 		conclusion = a.followAssumedCall(conclusion, found)
 	}
 	if conclusion.Label != nil && !a.Before.Restored {
-		a.worker.doubtResolved(ctx, a.logger, a.Order.Carrier, a.Before.LastCallUntil)
+		a.worker.doubtResolved(ctx, a.logger, a.Order.Carrier, traitsOf(a.Claim), a.Before.LastCallUntil)
 	}
 	a.log("look-up", conclusion, zap.Int("found", len(found)), zap.Duration("took", took), zap.Error(err))
 	return conclusion

@@ -28,7 +28,8 @@ func (s *Service) plan(c *intent.Claim, row *intent.Row, pass *Pass) (allowed bo
 	if c.Plan.Step == machine.CallStep && !prepareInClaim(c, pass) {
 		c.Plan.Step = machine.PrepareStep // The call is recorded later, once the free requests have succeeded.
 	}
-	return choiceSettled && pass.allows(c.Plan.Step)
+	covered := pass.Permit == nil || pass.Permit.Covers(traitsOf(c))
+	return choiceSettled && covered && pass.allows(c.Plan.Step)
 }
 
 // checkPreparation drops a shipment that was prepared at another account, once no call for it is open. If the order has

@@ -1,7 +1,6 @@
 package purchase
 
 import (
-	"encoding/json/v2"
 	"fmt"
 	"math/bits"
 
@@ -10,20 +9,11 @@ import (
 
 // priceClass groups the shipments that cost about the same: those of one service and number of pieces,
 // domestic or not, whose billable weights are within a factor of two.
-func priceClass(request []byte) string {
-	var ship struct {
-		Service    string              `json:"service"`
-		WeightG    int64               `json:"weight_g"`
-		Dimensions *carrier.Dimensions `json:"dimensions_mm"`
-		ShipFrom   carrier.Address     `json:"ship_from"`
-		ShipTo     carrier.Address     `json:"ship_to"`
-		Pieces     carrier.Pieces      `json:"pieces"`
-	}
-	_ = json.Unmarshal(request, &ship) // An unreadable request is never sent.
+func priceClass(ship *carrier.Shipment) string {
 	grams, pieces := billableGrams(ship.WeightG, ship.Dimensions), ""
-	if len(ship.Pieces) > 0 {
-		grams, pieces = 0, fmt.Sprint(" x", len(ship.Pieces))
-		for _, p := range ship.Pieces {
+	if ship.Pieces != nil {
+		grams, pieces = 0, fmt.Sprint(" x", len(*ship.Pieces))
+		for _, p := range *ship.Pieces {
 			grams += billableGrams(p.WeightG, p.Dimensions)
 		}
 	}

@@ -32,7 +32,7 @@ func (r *router) askForQuotes(a *applicant) routed {
 	t := &a.ticket
 	var wanted []string
 	for _, c := range a.Order.Choices.List {
-		switch s := r.standing(a, c.Carrier); {
+		switch s := r.standingOf(a, c); {
 		case !c.QuoteDue(a.Progress.Now):
 		case s.Silent:
 			p.unquotable[c.Carrier] = machine.Reason(s.Reason)

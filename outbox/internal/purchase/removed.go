@@ -55,7 +55,6 @@ func (r *router) routeUnknown(a *applicant, mayMove bool) routed {
 		return routed{ended: &conclusion}
 	}
 	t := &a.ticket
-	t.PriceClass = priceClass(a.Order.Request)
 	if a.Progress.Calls > 0 {
 		t.Need = policy.Retry
 	}
@@ -65,7 +64,7 @@ func (r *router) routeUnknown(a *applicant, mayMove bool) routed {
 	}
 	route := all.Route()
 	names := columns.Values(route, func(i *int) string { return all.List[*i].Carrier })
-	i, usable := policy.Prefer(names, a.Order.Class, func(name string) policy.Standing { return r.standing(a, name) })
+	i, usable := policy.Prefer(route, a.Order.Class, func(i int) policy.Standing { return r.standingOf(a, all.List[i]) })
 	if !usable {
 		t.Route, t.Quote = names, all.List[all.Current].Cents // Also the accounts that only other workers have.
 		return r.park(a, name)

@@ -10,6 +10,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/platform/loop"
+	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/intent"
 	"waybill/outbox/internal/machine"
 )
@@ -66,15 +67,15 @@ func (s *Service) ReportStored(logger *zap.Logger, account string, c machine.Con
 }
 
 // ReportSearch is [Service.ReportStored] for a step of a search.
-func (s *Service) ReportSearch(ctx context.Context, logger *zap.Logger, account string, c machine.Conclusion) {
+func (s *Service) ReportSearch(ctx context.Context, logger *zap.Logger, account string, traits policy.Traits, c machine.Conclusion) {
 	s.ReportStored(logger, account, c)
 	if c.State.Final() || c.Reason == machine.LostLabelCancelled {
-		s.doubtResolved(ctx, logger, account, time.Time{})
+		s.doubtResolved(ctx, logger, account, traits, time.Time{})
 	}
 }
 
-func (s *Service) doubtResolved(ctx context.Context, logger *zap.Logger, account string, callEnded time.Time) {
-	if err := s.cfg.Dispatcher.DoubtResolved(ctx, account, callEnded); err != nil {
+func (s *Service) doubtResolved(ctx context.Context, logger *zap.Logger, account string, traits policy.Traits, callEnded time.Time) {
+	if err := s.cfg.Dispatcher.DoubtResolved(ctx, account, traits, callEnded); err != nil {
 		logger.Warn("the account's doubt budget was not updated", zap.String("carrier", account), zap.Error(err))
 	}
 }

@@ -1,11 +1,13 @@
 package purchase
 
 import (
+	"encoding/json/v2"
 	"errors"
 	"time"
 
 	"github.com/riverqueue/river"
 
+	"waybill/carrier"
 	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/failover"
@@ -58,13 +60,26 @@ func newApplicant(req routeRequest, row *intent.Row, decision *routed) *applican
 		JobID: req.job.ID, Retries: Failures(req.job), Holder: req.holder, IdemKey: row.Key.Name,
 	}}
 	a.wakeBy(row.Progress.BuyBy)
+	a.describeShipment()
 	return a
+}
+
+// describeShipment tells the ticket what the order asks of its current account.
+func (a *applicant) describeShipment() {
+	ship := readShipment(a.Order.Request)
+	a.ticket.PriceClass, a.ticket.Traits = priceClass(ship), policy.TraitsOf(a.Key.Caller, ship)
+}
+
+func readShipment(request []byte) *carrier.Shipment {
+	var ship carrier.Shipment
+	_ = json.Unmarshal(request, &ship) // An unreadable request is never sent.
+	return &ship
 }
 
 // wakeBy ends the order's parking at the given time at the latest, unless that time has passed.
 func (a *applicant) wakeBy(t time.Time) {
-	if t.After(a.Progress.Now) && (a.ticket.WakeAt.IsZero() || t.Before(a.ticket.WakeAt)) {
-		a.ticket.WakeAt = t
+	if t.After(a.Progress.Now) {
+		a.ticket.WakeBy(t)
 	}
 }
 
@@ -116,8 +131,10 @@ func (r *router) park(a *applicant, account string) routed {
 }
 
 // standing returns whether an account can serve this order in this worker.
-func (r *router) standing(a *applicant, name string) policy.Standing {
-	s := r.session.Standing(name, a.ticket)
+func (r *router) standing(a *applicant, name string, traits policy.Traits) policy.Standing {
+	t := a.ticket
+	t.Traits = traits
+	s := r.session.Standing(name, t)
 	account, known := a.worker.Accounts[name]
 	switch {
 	case !known:
@@ -146,7 +163,7 @@ func (r *router) askForStep(a *applicant, trial bool) routed {
 	if !known { // The order has moved to its last choice.
 		return routed{result: river.JobSnooze(UnknownAccountWait)}
 	}
-	standing := r.standing(a, name)
+	standing := r.standing(a, name, t.Traits)
 	// During an outage an open call is repeated rather than looked up, because a repeat needs no quiet period.
 	// The exception is an order that could use another choice.
 	held := standing.Reason != "" && standing.Reason != policy.Throttled && (standing.Reason != policy.CarrierDown || a.Progress.HasFallback)
@@ -156,7 +173,6 @@ func (r *router) askForStep(a *applicant, trial bool) routed {
 	if open {
 		t.Class = policy.Resolve
 	}
-	t.PriceClass = priceClass(a.Order.Request)
 	if all := a.Order.Choices; all != nil {
 		t.Quote = all.List[all.Current].Cents
 	}

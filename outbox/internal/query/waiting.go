@@ -41,7 +41,8 @@ type Waiting struct {
 }
 
 // parkedColumn selects the account and reason of a parked intent i as an array. The
-// need 0 is a request that buys nothing, which only a throttle or the request limit delays.
+// need 0 is a request that buys nothing, which only a throttle or the request limit delays. The needs from 4 on are last calls
+// and orders of a failing kind, which may wait although the account sells others.
 var parkedColumn = `CASE WHEN i.finished_at IS NULL THEN (
 	SELECT ARRAY[` + accountid.NameSQL("t.carrier") + `, CASE
 		WHEN EXISTS (SELECT FROM database_lineage WHERE singleton AND lost_reason <> '') THEN 'lost_commits'
@@ -49,7 +50,8 @@ var parkedColumn = `CASE WHEN i.finished_at IS NULL THEN (
 		WHEN t.need = 0 THEN CASE WHEN a.throttled_until > now() THEN 'throttled' WHEN d.pace_seconds > 0 THEN 'request_limit' ELSE 'queued' END
 		ELSE coalesce(
 			nullif(` + accountstate.StateSQL + `, 'active'),
-			CASE WHEN d.down OR d.memory ? 'health' THEN 'carrier_down' END, nullif(d.bottleneck, ''), 'queued'
+			CASE WHEN t.need >= 4 OR d.down OR d.memory ? 'health' AND NOT d.memory ? 'aside' THEN 'carrier_down' END,
+			nullif(d.bottleneck, ''), 'queued'
 		)
 	END]
 	FROM dispatch_tickets AS t
@@ -69,7 +71,7 @@ var blockedColumn = `CASE
 	WHEN (SELECT k.lease_token FROM idempotency_keys AS k WHERE k.caller_id = i.caller_id AND k.idem_key = i.idem_key) = ` + RefusedToken + `
 		THEN 'worker_outdated'
 	WHEN ` + EarlierUnfinished("o.cancelled_by IS NOT NULL AND o.recovery_id IS NULL") + ` THEN 'earlier_version'
-	WHEN i.not_before > now() AND (SELECT d.memory ? 'health' FROM dispatch_accounts AS d WHERE d.carrier = i.carrier) THEN 'carrier_down'
+	WHEN i.not_before > now() AND (SELECT d.down OR d.memory ? 'health' AND NOT d.memory ? 'aside' FROM dispatch_accounts AS d WHERE d.carrier = i.carrier) THEN 'carrier_down'
 	ELSE ''
 END`
 

@@ -29,7 +29,7 @@ type Searcher struct {
 }
 
 // Reporter is told of each conclusion once it has been committed.
-type Reporter func(ctx context.Context, logger *zap.Logger, carrierName string, c machine.Conclusion)
+type Reporter func(ctx context.Context, logger *zap.Logger, carrierName string, traits policy.Traits, c machine.Conclusion)
 
 // NewSearcher returns a Searcher.
 func NewSearcher(store Store, cfg labeljob.Config, report Reporter) *Searcher {
@@ -74,7 +74,8 @@ func (w *Searcher) Work(ctx context.Context, job *river.Job[jobs.SearchLabel]) e
 	if len(concl.Evidence) > 0 {
 		logger.Info("search", zap.String("carrier", before.carrier),
 			zap.String("state", string(concl.State)), zap.String("reason", string(concl.Reason)), zap.Error(result.err))
-		w.report(ctx, logger, before.carrier, concl.Conclusion)
+		_ = json.Unmarshal(before.request, &result.ship) // An erased order has no traits.
+		w.report(ctx, logger, before.carrier, policy.TraitsOf(before.caller, &result.ship), concl.Conclusion)
 	}
 	return nil
 }

@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"cmp"
 	"slices"
 	"time"
 )
@@ -111,11 +112,11 @@ func (a *Account) Hold(need Need, now time.Time) Reason {
 		return Paused
 	case need.spends() && a.exhausted():
 		return SpendLimit
-	case trialsOnly != "" && (awaitsResponse || a.trialAt(a.backoff(need), now).After(now)):
-		return trialsOnly
+	case trialsOnly != "" && awaitsResponse, a.dueAt(need, now).After(now):
+		return cmp.Or(trialsOnly, CarrierDown)
 	case now.Before(a.ThrottledUntil):
 		return Throttled
-	case need == LastCall && trialsOnly == "" && a.Degraded(now):
+	case need&^SetAside == LastCall && trialsOnly == "" && a.Degraded(now):
 		return CarrierDown
 	default:
 		return ""
@@ -130,7 +131,7 @@ func (a *Account) TrialsOnly(need Need, now time.Time) Reason {
 		return ""
 	case a.Fault != "":
 		return a.Fault
-	case a.Tripped(now), need == Retry && a.Unclear >= DownAfter:
+	case a.Tripped(now), need == Retry && len(a.Unclear) >= several, need == LastCall && a.losesCalls():
 		return CarrierDown
 	case a.throttledLong(now):
 		return Throttled
@@ -152,14 +153,14 @@ func (a *Account) Unlimited(need Need, now time.Time) bool {
 
 // unrestricted is Unlimited for an account whose window may still be small.
 func (a *Account) unrestricted(need Need, now time.Time) bool {
-	healthy := a.Doubt == 0 && a.TrialsOnly(Retry, now) == "" && !a.Degraded(now)
-	return a.RequestsPerMinute == 0 && a.Hold(need, now) == "" && (!need.Buys() || healthy && a.PurchasesPerSecond == 0 && a.SpendLimit == 0)
+	anyCallMayGo := need.buysInTurn() && a.Doubt == 0 && a.TrialsOnly(Retry, now) == "" && !a.Degraded(now) && !a.losesCalls()
+	return a.RequestsPerMinute == 0 && a.Hold(need, now) == "" && (!need.Buys() || anyCallMayGo && a.PurchasesPerSecond == 0 && a.SpendLimit == 0)
 }
 
 // Replaces reports whether a purchase may take the place of one that has just been sold, without being counted. It
 // must overtake no parked purchase, and a blind account must be busy, because its window protects its doubt budget.
 func (a *Account) Replaces(now time.Time) bool {
-	keepsUp := a.Resolves && !a.Draining && !slices.ContainsFunc(a.Waiting, Need.Buys)
+	keepsUp := a.Resolves && !a.Draining && !slices.ContainsFunc(a.Waiting, Need.buysInTurn)
 	return a.Unlimited(Purchase, now) || keepsUp && a.unrestricted(Purchase, now)
 }
 
@@ -198,9 +199,7 @@ func (a *Account) Take(w Work, now time.Time) Grant {
 		a.LastPurchase = a.nextPurchase(now)
 		g.Slot = latest(g.Slot, a.LastPurchase)
 		a.InFlight++
-		if a.TrialsOnly(w.Need, now) != "" {
-			a.TrialAt, a.TrialRetries = now.Add(TrialEvery), w.Need == Purchase
-		}
+		a.startTrial(w, now)
 	}
 	if w.Need.spends() && a.SpendLimit > 0 {
 		g.Reservation = a.reservation(w)
@@ -216,12 +215,9 @@ func (a *Account) NextChange(limit time.Duration, now time.Time) time.Duration {
 		return 0
 	}
 	for _, need := range a.Waiting {
-		at := latest(a.ThrottledUntil, a.nextRequest(now).Add(-Horizon))
+		at := latest(a.ThrottledUntil, a.dueAt(need, now), a.nextRequest(now).Add(-Horizon))
 		if need.Buys() {
 			at = latest(at, a.nextPurchase(now).Add(-Horizon))
-		}
-		if a.TrialsOnly(need, now) != "" {
-			at = latest(at, a.trialAt(a.backoff(need), now))
 		}
 		if at.After(now) {
 			limit = min(limit, at.Sub(now))
@@ -251,9 +247,9 @@ func (a *Account) Standing(now time.Time) Standing {
 	if a.Tripped(now) {
 		parkedGoFirst := a.LeftInDoubt && slices.Contains(a.Waiting, Purchase)
 		for class := range Class(classes) {
-			s.Avoid[class] = parkedGoFirst || a.trialAt(a.optionalBackoff(class), now).After(now)
+			s.Avoid[class] = parkedGoFirst || a.trialAt(a.optionalBackoff(a.Outage, class), now).After(now)
 		}
-		s.Silent = s.Silent || a.trialAt(a.backoff(Purchase), now).After(now) || a.ProbeFailed && s.Avoid[Normal]
+		s.Silent = s.Silent || a.trialAt(a.backoff(a.Outage, Purchase), now).After(now) || a.ProbeFailed && s.Avoid[Normal]
 	}
 	if a.Paused || a.exhausted() {
 		s.Reason = a.Hold(Purchase, now)
@@ -266,7 +262,7 @@ func (a *Account) Standing(now time.Time) Standing {
 
 // Prefer returns the position in route of the account that an order should use: the first that sells,
 // or whose trial purchase the order may be. It returns false if there is none.
-func Prefer(route []string, class Class, standing func(account string) Standing) (int, bool) {
+func Prefer[T any](route []T, class Class, standing func(account T) Standing) (int, bool) {
 	avoided := -1
 	for i, account := range route {
 		switch s := standing(account); {

@@ -11,7 +11,7 @@ const (
 	shortBackoff    = 15 * time.Second  // It delays its order. Probes have the same interval.
 	maxBackoff      = 270 * time.Second // It costs a review or a chargeable call. The sale must fit into five minutes.
 	rareBackoff     = 30 * time.Minute  // It costs a review, although its order has an alternative.
-	lastCallBackoff = 3 * time.Hour     // It fails its order.
+	lastCallBackoff = 15 * time.Minute  // It fails its order.
 )
 
 // Probes is the state of an outage's probes, which are requests that buy nothing.
@@ -27,65 +27,87 @@ type Probes struct {
 }
 
 // backoff applies to work that has no alternative.
-func (a *Account) backoff(need Need) time.Duration {
-	switch {
-	case !a.LeftInDoubt:
+func (a *Account) backoff(o Outage, need Need) time.Duration {
+	switch need &^= SetAside; {
+	case !o.LeftInDoubt:
 		return TrialEvery
-	case need == LastCall && a.Failures > 2:
-		return lastCallBackoff
-	case need == LastCall: // Only this order has failed, so it may be the cause.
+	case need == LastCall:
 		return min(10*a.QuietPeriod, lastCallBackoff)
-	case a.ProbeFailed:
-		return a.shareOfOutage(0.9, 10*TrialEvery, maxBackoff)
 	case a.risksReview(), need == Retry && a.QuietPeriod > 0:
-		return a.shareOfOutage(0.9, TrialEvery, maxBackoff)
+		return o.share(0.9, TrialEvery, maxBackoff)
 	default:
-		return a.shareOfOutage(0.1, TrialEvery, shortBackoff)
+		return o.share(0.1, TrialEvery, shortBackoff)
 	}
 }
 
 // optionalBackoff applies to an order that has a working alternative. At a blind account, it allows four trials in the first hour.
-func (a *Account) optionalBackoff(class Class) time.Duration {
+func (a *Account) optionalBackoff(o Outage, class Class) time.Duration {
 	least, most := TrialEvery, 2*time.Minute
 	if a.risksReview() {
 		least, most = 30*time.Second, rareBackoff
 	}
 	switch {
-	case !a.LeftInDoubt:
+	case !o.LeftInDoubt:
 		return TrialEvery
 	case class == High, a.ProbeFailed:
 		return most
 	default:
-		return a.shareOfOutage(3, least, most)
+		return o.share(3, least, most)
 	}
 }
 
 func (a *Account) risksReview() bool { return !a.Resolves || a.Doubt > 0 }
 
-func (a *Account) shareOfOutage(share float64, least, most time.Duration) time.Duration {
-	return max(least, time.Duration(min(share*float64(a.LastFailure.Sub(a.FirstFailure)), float64(most))))
+// share returns a share of the outage's length so far, within bounds.
+func (o Outage) share(share float64, least, most time.Duration) time.Duration {
+	return max(least, time.Duration(min(share*float64(o.LastFailure.Sub(o.FirstFailure)), float64(most))))
 }
 
-// trialAt returns when a trial with this backoff is due. It ignores times that were stored before the clock was set back.
-func (a *Account) trialAt(backoff time.Duration, now time.Time) (at time.Time) {
-	const maxLead = 2 * time.Minute
-	if a.Tripped(now) && !a.SkipBackoff && a.LastFailure.Sub(now) <= maxLead {
-		at = a.LastFailure.Add(backoff)
+// maxTrialLead is how far ahead a stored time can be, unless the clock has been set back. A later time is ignored.
+const maxTrialLead = 2 * time.Minute
+
+// after returns when a backoff from the latest failure ends.
+func (o Outage) after(backoff time.Duration, now time.Time) time.Time {
+	if o.LastFailure.Sub(now) > maxTrialLead {
+		return time.Time{}
 	}
-	if t := latest(a.TrialAt, a.FaultTrialAt); t.Sub(now) <= maxLead {
+	return o.LastFailure.Add(backoff)
+}
+
+// trialAt returns when the account's trial with this backoff is due.
+func (a *Account) trialAt(backoff time.Duration, now time.Time) (at time.Time) {
+	if (a.Tripped(now) || a.losesCalls()) && !a.SkipBackoff {
+		at = a.after(backoff, now)
+	}
+	if t := latest(a.TrialAt, a.FaultTrialAt); t.Sub(now) <= maxTrialLead {
 		at = latest(at, t)
+	}
+	return at
+}
+
+// dueAt returns when the backoffs of work with this need end, or zero if it has none.
+func (a *Account) dueAt(need Need, now time.Time) (at time.Time) {
+	if a.TrialsOnly(need, now) != "" {
+		at = a.trialAt(a.backoff(a.Outage, need), now)
+	}
+	if need&SetAside != 0 {
+		at = latest(at, a.Aside.after(a.backoff(a.Aside.Outage, need), now))
 	}
 	return at
 }
 
 // nextTrial returns when the first parked purchase may go or, without one, a bulk order that has an alternative.
 func (a *Account) nextTrial(now time.Time) time.Time {
-	for _, need := range []Need{Purchase, Repeat, Retry, LastCall} { // The shortest backoff is first.
-		if slices.Contains(a.Waiting, need) {
-			return a.trialAt(a.backoff(need), now)
+	var due []time.Time
+	for _, need := range a.Waiting {
+		if need.Buys() {
+			due = append(due, a.dueAt(need, now))
 		}
 	}
-	return a.trialAt(a.optionalBackoff(Normal), now)
+	if len(due) == 0 {
+		return a.trialAt(a.optionalBackoff(a.Outage, Normal), now)
+	}
+	return slices.MinFunc(due, time.Time.Compare)
 }
 
 func (a *Account) trialSent() bool { return a.LastPurchase.After(a.LastFailure) }
@@ -93,7 +115,8 @@ func (a *Account) trialSent() bool { return a.LastPurchase.After(a.LastFailure) 
 // ProbeDue reports whether the account should be probed now. An account whose trials cost nothing needs no probes.
 func (a *Account) ProbeDue(now time.Time) bool {
 	due := !now.Before(a.ProbeAt) || a.ProbeAt.Sub(now) > rareBackoff
-	return due && a.LeftInDoubt && a.InOutage(now) && !a.Paused && !now.Before(a.ThrottledUntil)
+	awaited := a.InOutage(now) || a.losesCalls() && !a.SkipBackoff && slices.Contains(a.Waiting, LastCall)
+	return due && a.LeftInDoubt && awaited && !a.Paused && !now.Before(a.ThrottledUntil)
 }
 
 // EndProbe applies the result of a probe. A success waits for the purchases in flight, whose failure would undo it.

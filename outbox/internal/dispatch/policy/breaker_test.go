@@ -56,7 +56,7 @@ func TestTransitions(t *testing.T) {
 		lastCalls  = all(lookup, losing, waiting(policy.LastCall))
 		recovers   = all(probe(false), after(10*second), probe(true))
 		partial    = all(lookup, responses(3, policy.Lost), responses(1, policy.Sold), waiting(policy.Purchase))
-		unclear    = func(b *breaker) { b.Unclear = 10 }
+		unclear    = func(b *breaker) { b.Unclear = []policy.OrderID{1, 2, 3} }
 	)
 	for _, tt := range []struct {
 		from        policy.State

@@ -3,6 +3,7 @@ package policy
 import (
 	"cmp"
 	"math"
+	"slices"
 	"time"
 )
 
@@ -24,7 +25,7 @@ type Health struct {
 }
 
 const (
-	// DownAfter is the number of consecutive failed purchases that trip the breaker.
+	// DownAfter is the number of orders that trip the breaker at once if they fail without a sale in between.
 	DownAfter = 10
 
 	// DefaultDoubtBudget is also the smallest. Half of a budget trips the breaker, and the other half pays for trials.
@@ -35,25 +36,32 @@ const (
 	doubtLife = time.Hour
 )
 
+// Outage is a run of failed purchases. LeftInDoubt is true if any had an unknown outcome.
+type Outage struct {
+	FirstFailure time.Time `json:"down_at"`
+	LastFailure  time.Time `json:"doubt_at,omitzero"`
+	LeftInDoubt  bool      `json:"left_in_doubt"`
+}
+
 // Breaker is the evidence from which [Account.Health] derives the state. The previous release shares its JSON names.
 type Breaker struct {
-	// Failures counts the failed purchases since the last sale. LeftInDoubt is true if any had an unknown outcome.
-	Failures    int  `json:"failures"`
-	LeftInDoubt bool `json:"left_in_doubt"`
+	Outage
+
+	// Failures counts the orders that have failed since the last sale. Failed lists the latest, also from before that sale.
+	Failures int           `json:"failures"`
+	Failed   []failedOrder `json:"failed,omitempty"`
+
+	Aside failingKinds `json:"aside,omitzero"`
 
 	// FailureRate is a moving average over about ten purchases. It shows an outage that lets some of them through.
 	FailureRate float64 `json:"failure_rate,omitzero"`
-
-	// The times of the outage's first and latest failure.
-	FirstFailure time.Time `json:"down_at"`
-	LastFailure  time.Time `json:"doubt_at,omitzero"`
 
 	// Doubt is the used part of the doubt budget. Draining is true from a successful trial until Doubt is zero.
 	Doubt    float64 `json:"doubt,omitzero"`
 	Draining bool    `json:"probation,omitzero"`
 
-	// Unclear counts the refusals since the last sale that either their order or an outage may have caused.
-	Unclear int `json:"unclear,omitzero"`
+	// Unclear lists a few orders with a refusal since the last sale that either they or an outage may have caused.
+	Unclear []OrderID `json:"unclear_orders,omitempty"`
 }
 
 // Health derives the state of the account's circuit breaker.
@@ -63,28 +71,38 @@ func (a *Account) Health(now time.Time) Health {
 		return Health{Down, cause, a.nextTrial(now).UTC()}
 	case cause != "":
 		return Health{State: Recovering, Cause: cause}
+	case len(a.Aside.Kinds) > 0 && !a.Aside.LastFailure.IsZero():
+		tried := slices.MaxFunc(a.Aside.Kinds, func(x, y kind) int { return x.Tried.Compare(y.Tried) })
+		return Health{State: Recovering, Cause: tried.Pattern.describe() + " fail, while others sell"}
 	case a.Draining, a.Degraded(now):
 		return Health{State: Recovering, Cause: "purchases have failed recently"}
-	case a.Unclear >= DownAfter:
+	case len(a.Unclear) >= several:
 		return Health{State: Recovering, Cause: "orders are refused without a clear cause"}
 	default:
 		return Health{State: Healthy}
 	}
 }
 
-// tripCause returns why the account gets no purchases but trials, or "". A quiet lookup account trips early, because its
-// orders would use up their chargeable calls before DownAfter had failed.
+// tripCause returns why the account gets no purchases but trials, or "". A quiet account trips on fewer orders once they
+// have failed for a while. Where a failure costs a review, the doubt budget decides that instead.
 func (a *Account) tripCause(now time.Time) string {
-	early := a.QuietPeriod > 0 && a.Failures > 1 && now.Sub(a.FirstFailure) > a.QuietPeriod/2
+	orders, lasting := several, 2*shortBackoff
+	if a.losesCalls() { // Two orders would otherwise use up their calls together.
+		orders, lasting = 2, a.QuietPeriod/2
+	}
+	early := a.Failures >= orders && now.Sub(a.FirstFailure) > lasting && (a.Resolves || !a.LeftInDoubt)
 	switch {
 	case a.doubtRoom() < 1:
 		return "too many orders are in doubt"
-	case a.Failures >= DownAfter, a.LeftInDoubt && early:
+	case a.Failures >= DownAfter, early:
 		return "purchases fail or time out"
 	default:
 		return ""
 	}
 }
+
+// losesCalls reports whether a failure since the last sale has cost its order a chargeable call.
+func (a *Account) losesCalls() bool { return a.Failures > 0 && a.LeftInDoubt && a.QuietPeriod > 0 }
 
 // Tripped reports whether the breaker allows only trials.
 func (a *Account) Tripped(now time.Time) bool { return a.tripCause(now) != "" }
@@ -102,7 +120,7 @@ func (a *Account) InOutage(now time.Time) bool {
 // Verdict is what an attempt's response says about the carrier.
 type Verdict int
 
-// The verdicts.
+// The verdicts. Those from Failed on are failures.
 const (
 	NoVerdict   Verdict = iota // No purchase was sent, or the response was about the account's state.
 	Sold                       // The carrier sold a label.
@@ -113,22 +131,21 @@ const (
 	Unreadable                 // The carrier reported a success that the adapter could not interpret.
 )
 
-// Observe updates the account's health from n responses.
+// Observe updates the account's health from the responses to n distinct orders.
 func (a *Account) Observe(v Verdict, n int, now time.Time) {
 	if v == NoVerdict || n == 0 {
 		return
 	}
-	if now.Sub(a.LastFailure) > doubtLife {
-		a.drain(a.Doubt)
-	}
+	a.expireDoubt(now)
 	switch {
 	case v == Sold:
 		if a.doubtRoom() < 1 && a.trialSent() {
 			a.Doubt, a.Draining = a.doubtBudget()/2-1, true
 		}
-		a.Failures, a.Unclear, a.SkipBackoff, a.FailureRate = 0, 0, false, a.FailureRate*math.Pow(0.9, float64(n))
+		a.Failures, a.Unclear, a.SkipBackoff, a.FailureRate = 0, nil, false, a.FailureRate*math.Pow(0.9, float64(n))
 	case v != Refused:
-		a.observeFailures(v, n, now)
+		a.raiseFailureRate(n)
+		a.observeFailures(v, n, n, now)
 		return
 	case a.Tripped(now): // A carrier that cannot sell may still validate orders, so the next order takes over the trial.
 		a.TrialAt = now
@@ -138,16 +155,34 @@ func (a *Account) Observe(v Verdict, n int, now time.Time) {
 	a.drain(float64(n) * a.doubtBudget() / doubtSpan)
 }
 
-func (a *Account) observeFailures(v Verdict, n int, now time.Time) {
+// ObserveUnclear records an unclear refusal that has not been traced to its order.
+func (a *Account) ObserveUnclear(id OrderID) {
+	if len(a.Unclear) < several && !slices.Contains(a.Unclear, id) {
+		a.Unclear = append(a.Unclear, id)
+	}
+}
+
+func (a *Account) expireDoubt(now time.Time) {
+	if now.Sub(a.LastFailure) > doubtLife {
+		a.drain(a.Doubt)
+	}
+}
+
+func (a *Account) raiseFailureRate(n int) {
+	a.FailureRate = 1 - (1-a.FailureRate)*math.Pow(0.9, float64(n))
+}
+
+// observeFailures records n failed calls, of which some are their order's first since the last sale.
+func (a *Account) observeFailures(v Verdict, n, first int, now time.Time) {
+	a.expireDoubt(now)
 	switch worked := max(0, now.Sub(a.TrialAt)); {
 	case a.Failures > 0 || a.Tripped(now):
 	case a.Draining && worked < maxBackoff: // The outage continues, without the time in which the account has worked.
 		a.FirstFailure, a.TrialAt = a.FirstFailure.Add(worked), now
 	default:
-		a.FirstFailure, a.LeftInDoubt, a.Probes = now, false, Probes{}
+		a.FirstFailure, a.LeftInDoubt, a.Probes, a.TrialRetries = now, false, Probes{}, false
 	}
-	a.Failures, a.LastFailure, a.LeftInDoubt, a.SkipBackoff = a.Failures+n, now, a.LeftInDoubt || v != Failed, false
-	a.FailureRate = 1 - (1-a.FailureRate)*math.Pow(0.9, float64(n))
+	a.Failures, a.LastFailure, a.LeftInDoubt, a.SkipBackoff = a.Failures+first, now, a.LeftInDoubt || v != Failed, false
 	if v == NeedsReview {
 		a.Doubt += float64(n)
 	}

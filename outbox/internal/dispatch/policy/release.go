@@ -42,8 +42,11 @@ func (a *Account) Room(need Need, limit int, now time.Time) int {
 // Release grants as much parked work as the budgets allow, up to limit, in the order of service: by
 // class, then each caller in turn, then oldest first. For each need, class and caller, parked must
 // include the oldest work, up to one more than [Account.Room]. At most bulkLimit of the grants are for bulk purchases.
+//
+// While the account is draining, the newest purchases go first, and parked must include those too. One more failure would
+// stop the account again, and the oldest orders are next to those that have failed.
 func (a *Account) Release(parked []Work, limit, bulkLimit int, now time.Time) []Released {
-	lanes := lanesOf(parked)
+	lanes := a.lanesOf(parked, now)
 	var released []Released
 	for len(released) < limit {
 		l := a.nextLane(lanes, now)
@@ -64,7 +67,7 @@ func (a *Account) Release(parked []Work, limit, bulkLimit int, now time.Time) []
 	return released
 }
 
-// lane is the parked work of one need, class and caller, oldest first.
+// lane is the parked work of one need, class and caller, in the order of service.
 type lane struct {
 	parked  []Work
 	indexes []int
@@ -72,10 +75,14 @@ type lane struct {
 
 func (l *lane) head() *Work { return &l.parked[l.indexes[0]] }
 
-func lanesOf(parked []Work) []*lane {
+func (a *Account) lanesOf(parked []Work, now time.Time) []*lane {
+	trial := a.chooseTrial(parked, now)
 	byKey := map[Work]*lane{}
 	var lanes []*lane
 	for i, w := range parked {
+		if i != trial && a.ChoosesTrial(w.Need, now) {
+			continue
+		}
 		k := Work{Need: w.Need, Class: w.Class, Caller: w.Caller}
 		if byKey[k] == nil {
 			byKey[k] = &lane{parked: parked}
@@ -85,6 +92,9 @@ func lanesOf(parked []Work) []*lane {
 	}
 	for _, l := range lanes {
 		slices.SortStableFunc(l.indexes, func(i, j int) int { return parked[i].Since.Compare(parked[j].Since) })
+		if a.Draining && l.head().Need.Buys() {
+			slices.Reverse(l.indexes)
+		}
 	}
 	return lanes
 }
@@ -96,10 +106,6 @@ func (a *Account) nextLane(lanes []*lane, now time.Time) *lane {
 	})
 	if len(ready) == 0 {
 		return nil
-	}
-	if a.LeftInDoubt && a.Tripped(now) { // The trial may leave its order in doubt.
-		ready = preferPurchases(ready, func(w *Work) bool { return w.Need != LastCall })
-		ready = preferPurchases(ready, func(w *Work) bool { return w.Class != High || slices.Contains(a.Waiting, Repeat) })
 	}
 	if a.TrialsOnly(Purchase, now) != "" { // Trials alternate, so that orders which always fail cannot keep an account down.
 		ready = preferPurchases(ready, func(w *Work) bool { return (w.Need != Purchase) == a.TrialRetries })

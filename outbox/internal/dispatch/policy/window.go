@@ -64,7 +64,7 @@ func (a *Account) addTrust(n int, now time.Time) {
 
 // Finish ends a purchase that counts as in flight. A readable response widens the window, if the window is in use.
 func (a *Account) Finish(v Verdict, now time.Time) {
-	backlog := slices.ContainsFunc(a.Waiting, Need.Buys) && !latest(a.nextRequest(now), a.nextPurchase(now)).After(now)
+	backlog := slices.ContainsFunc(a.Waiting, Need.buysInTurn) && !latest(a.nextRequest(now), a.nextPurchase(now)).After(now)
 	if (v == Sold || v == Refused) && (backlog || a.Earned < float64(a.InFlight)) {
 		a.Earned = min(a.Earned+1, maxTrust)
 	}

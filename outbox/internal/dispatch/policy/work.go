@@ -2,6 +2,16 @@
 // It is pure: an [Account] holds the account's state and budgets, and the time is a parameter.
 //
 // It decides only when a request is sent. The state machine and the lease decide whether it is safe.
+//
+// [Account.Health] only describes an account. These conditions hold purchases back:
+//
+//   - [Account.Tripped] blocks all but one trial at a time, each after a backoff. The trial is the order least like those that failed.
+//   - [Account.SetsAside] does the same to one kind of order, which has failed while others sold.
+//   - [Account.TrialsOnly] adds faults and long throttles. It also limits retries while several orders are refused unclearly.
+//   - [Account.Degraded] blocks last calls.
+//   - Doubt above zero narrows the window to the rest of the doubt budget.
+//
+// [Account.InOutage] blocks nothing. It raises the alert, and starts the probes.
 package policy
 
 import "time"
@@ -33,19 +43,28 @@ const (
 	LastCall             // A retry after which the order would fail if the outcome were unknown again.
 )
 
-// Needs lists all needs.
+// SetAside is a flag on the need of a purchase whose kind of order fails. See [Account.Classify].
+const SetAside Need = 8
+
+// Needs lists the needs without the flag [SetAside].
 var Needs = []Need{Request, Purchase, Retry, Repeat, LastCall}
+
+// StoredNeeds lists every need that parked work can have.
+var StoredNeeds = append([]Need{Purchase | SetAside, Retry | SetAside, Repeat | SetAside, LastCall | SetAside}, Needs...)
 
 // Buys reports whether the work may send a purchase.
 func (n Need) Buys() bool { return n != Request }
 
-func (n Need) spends() bool { return n.Buys() && n != Repeat }
+func (n Need) spends() bool { return n.Buys() && n&^SetAside != Repeat }
+
+func (n Need) buysInTurn() bool { return n.Buys() && n&SetAside == 0 }
 
 // Work is a job that wants to use an account.
 type Work struct {
 	Need   Need
 	Class  Class
 	Caller string
+	Traits Traits
 
 	// Since is when the work was ordered.
 	Since time.Time

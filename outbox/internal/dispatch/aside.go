@@ -1,0 +1,38 @@
+package dispatch
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+
+	"waybill/internal/platform/columns"
+	"waybill/outbox/internal/dispatch/policy"
+)
+
+// maxAside is how long a ticket stays set aside before its order decides again. Workers of 0.5.0 wake such a ticket, but never release it.
+const maxAside = 15 * time.Minute
+
+// reclassify moves tickets to or from the queues of the failing kinds, if any of those that would go next is in the wrong
+// queue. It reports whether it has moved any. A long queue takes several rounds.
+func reclassify(ctx context.Context, tx pgx.Tx, a *state, next []ticketRow) (bool, error) {
+	misplaced := func(t ticketRow) bool { return a.Classify(t.Work) != t.Need }
+	if !slices.ContainsFunc(next, misplaced) {
+		return false, nil
+	}
+	tickets, err := heads(ctx, tx, a.config.Name, func(policy.Need) reach {
+		return reach{all: policy.TrialCandidates, bulk: policy.TrialCandidates, bothEnds: true}
+	})
+	if err != nil {
+		return false, err
+	}
+	tickets = slices.DeleteFunc(tickets, func(t ticketRow) bool { return !misplaced(t) })
+	// An order with a route may now prefer another account.
+	_, err = tx.Exec(ctx, `
+		UPDATE dispatch_tickets SET need = need # $3, wake_at = CASE WHEN route IS NULL THEN least(wake_at, now() + $4) ELSE now() END
+		WHERE work_id = ANY ($1) AND carrier = $2 AND need <> 0`,
+		columns.Values(tickets, func(t *ticketRow) uuid.UUID { return t.ID }), a.config.Name, int16(policy.SetAside), maxAside)
+	return true, err
+}

@@ -1,0 +1,120 @@
+package policy
+
+import (
+	"math/rand/v2"
+	"slices"
+	"time"
+)
+
+// TrialCandidates is the number of orders at each end of a queue among which a trial is chosen.
+const TrialCandidates = 600
+
+// ChoosesTrial reports whether work with this need goes by its chance of a sale, rather than in its turn.
+func (a *Account) ChoosesTrial(need Need, now time.Time) bool {
+	return need&SetAside != 0 || need.Buys() && a.Tripped(now)
+}
+
+// chooseTrial returns the position of the parked purchase that is the best trial now, or -1.
+func (a *Account) chooseTrial(parked []Work, now time.Time) int {
+	random := rand.New(rand.NewPCG(uint64(now.UnixNano()), 0)) //nolint:gosec // It only varies the choice.
+	chosen, common := -1, commonTraits(a.failedSinceSale())
+	var best []int64
+	for i, w := range parked {
+		if !a.ChoosesTrial(w.Need, now) || a.Obstacle(w.Need, now) != "" {
+			continue
+		}
+		need, resemblance := w.Need&^SetAside, a.resemblance(w.Traits)
+		if need != Purchase { // An order that always fails would otherwise be chosen each time.
+			resemblance = random.Int64()
+		}
+		// Lower is better, and each criterion breaks the ties of those above it.
+		rank := []int64{
+			penalty(need == LastCall),
+			a.kindTried(w.Traits).UnixMilli(),
+			penalty(w.Traits.matches(common)),
+			penalty((need != Purchase) != a.TrialRetries),
+			resemblance,
+			-w.Since.UnixMicro(), // Orders that fail often arrive together, and the oldest have failed.
+		}
+		if chosen < 0 || slices.Compare(rank, best) < 0 {
+			chosen, best = i, rank
+		}
+	}
+	return chosen
+}
+
+func penalty(applies bool) int64 {
+	if applies {
+		return 1
+	}
+	return 0
+}
+
+// resemblance compares an order with the failed ones. A trait that most of them have outweighs all rarer ones.
+func (a *Account) resemblance(t Traits) (sum int64) {
+	for position := range t {
+		weight := int64(1)
+		for _, o := range a.Failed {
+			if o.Traits[position] == t[position] && !o.Disproved[position] {
+				weight *= traitCount
+			}
+		}
+		sum += weight
+	}
+	return sum
+}
+
+// kindTried returns when an order's failing kind last had a trial, or zero.
+func (a *Account) kindTried(t Traits) (at time.Time) {
+	for _, k := range a.Aside.Kinds {
+		if t.matches(k.Pattern) {
+			at = latest(at, k.Tried)
+		}
+	}
+	return at
+}
+
+// startTrial schedules the next trial, if the work is one.
+func (a *Account) startTrial(w Work, now time.Time) {
+	untried := w.Need&^SetAside == Purchase
+	if a.TrialsOnly(w.Need, now) != "" {
+		a.TrialAt, a.TrialRetries = now.Add(TrialEvery), untried
+	}
+	for i, k := range a.Aside.Kinds {
+		if w.Traits.matches(k.Pattern) {
+			a.Aside.Kinds[i].Tried, a.Aside.LastFailure, a.TrialRetries = now, now, untried
+		}
+	}
+}
+
+// Untested reports whether the account is down, but only for orders that share a trait which this one lacks. If such an order
+// fails too, the trait is no longer shared, so a complete outage has few of them.
+func (a *Account) Untested(t Traits, now time.Time) bool {
+	return a.Tripped(now) && !t.matches(commonTraits(a.failedSinceSale())) && !a.SetsAside(t)
+}
+
+// Facing returns the account as an arriving order sees it, which must not be modified. An untested order has a short backoff,
+// and goes before the parked ones.
+func (a *Account) Facing(t Traits, now time.Time) *Account {
+	if !a.Untested(t, now) || now.Sub(a.LastFailure) < 2*shortBackoff {
+		return a
+	}
+	seen := *a
+	seen.SkipBackoff, seen.Waiting = true, nil
+	return &seen
+}
+
+// StandingFor is [Account.Standing] for one order.
+func (a *Account) StandingFor(t Traits, now time.Time) Standing {
+	s := a.Standing(now)
+	switch {
+	case a.SetsAside(t) && s.Reason == "":
+		s.Reason, s.Trial = CarrierDown, a.Obstacle(Purchase|SetAside, now) == ""
+		for class := range Class(classes) {
+			s.Avoid[class] = a.Aside.after(a.optionalBackoff(a.Aside.Outage, class), now).After(now)
+		}
+	case slices.ContainsFunc(a.Waiting, Need.Buys): // The parked orders would otherwise take every trial.
+		s = a.Facing(t, now).Standing(now)
+	}
+	return s
+}
