@@ -40,10 +40,10 @@ func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 		return *failed
 	}
 	result := answer.Conclude(a.judge(p, answer), a.Sandbox(), codeProcessing, "invalid_status", "identifier_conflict")
-	if (result.Outcome == carrier.Rejected || result.AboutOrder && !result.Renew) && readErrors(answer).generic() {
+	if result.Outcome != carrier.Unknown && answer.Status >= http.StatusBadRequest && readErrors(answer).vagueRefusal(answer.Status) {
 		// A refusal without a specific code might mean that the shipment is already sold.
 		if sold, err := a.find(ctx, carrier.Query{Reference: p.Reference, RemoteID: p.RemoteID}); err != nil || len(sold) > 0 {
-			result.Outcome, result.AboutOrder = carrier.Unknown, false
+			return carrier.Result{Outcome: carrier.Unknown, Code: result.Code, Message: result.Message, RetryAfter: result.RetryAfter}
 		}
 	}
 	return result

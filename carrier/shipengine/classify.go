@@ -83,9 +83,10 @@ func (c wireErrors) markCauses(s carrier.Shipment) wireErrors {
 	return c
 }
 
-// generic reports whether any error has a code that byCode does not list.
-func (c wireErrors) generic() bool {
-	return slices.ContainsFunc(c, func(e wireError) bool { return byCode[e.Code] == row{} })
+// vagueRefusal reports whether the errors refuse the order, and one has a code that byCode does not list.
+func (c wireErrors) vagueRefusal(status int) bool {
+	r := classify(status, c)
+	return (r.outcome == carrier.Rejected || r.order && !r.renew) && slices.ContainsFunc(c, func(e wireError) bool { return byCode[e.Code] == row{} })
 }
 
 // judge decides what an answer to a purchase proves.
@@ -95,6 +96,9 @@ func (a *Adapter) judge(p carrier.Purchase, answer carrierhttp.Answer) carrier.R
 		return a.judgeSuccess(p, answer)
 	}
 	c := readErrors(answer).markCauses(p.Shipment)
+	if byCodes := readErrors(answer); classify(answer.Status, byCodes).outcome == carrier.Unknown {
+		c = byCodes // A message cannot prove that nothing was sold.
+	}
 	proved := classify(answer.Status, c)
 	result := c.result(p, answer)
 	result.Outcome, result.Renew, result.AboutOrder = proved.outcome, proved.renew, proved.order
