@@ -58,6 +58,7 @@ type Result struct {
 	AboutOrder bool
 
 	// Outage is true if a label with [CodePaidButFailed] failed because of the carrier rather than the order.
+	// With AboutOrder, it is true if the message reports the carrier's own failure, so the order waits longer before it is rejected.
 	Outage bool
 
 	// AccountFault is set if the carrier refused the call because of the account. Only with NotBought.

@@ -60,5 +60,5 @@ func judgeRefusal(s carrier.Shipment, a carrierhttp.Answer) carrier.Result {
 	default:
 		r.Outcome = carrier.Rejected
 	}
-	return r
+	return a.AttributePurchase(r, s)
 }

@@ -39,8 +39,11 @@ var (
 		"160215", "160218", "160219", "160220", "160221", "160222", "160223", "160224", "160225", // payment roles
 		"160226", "160227", "160228", "160229", "160254", "160289", "160369", "160372", "160390",
 	}
-	transientCodes = []string{"100005", "160311", "160312", "160368", "160377"}
+	transientCodes = append([]string{"100005", "160368", "160377"}, addressCheckCodes...)
 )
+
+// addressCheckCodes say that USPS could not check an address. The cause may be that address or an outage.
+var addressCheckCodes = []string{"160311", "160312"}
 
 // judge decides what an answer to a purchase proves.
 func judge(p carrier.Purchase, a carrierhttp.Answer) carrier.Result {
@@ -64,6 +67,12 @@ func judge(p carrier.Purchase, a carrierhttp.Answer) carrier.Result {
 	}
 	if result.AccountFault != "" || c.has(transientCodes) {
 		result.Outcome = carrier.NotBought
+	}
+	if result.AccountFault == "" && a.Status == http.StatusBadRequest && c.has(addressCheckCodes) {
+		result.AboutOrder = true
+		// The usual text of 160312 is a result for one address, so it does not count as the report of a failure.
+		message := strings.ReplaceAll(a.UnredactedReason(), "Unknown error when confirming address", "")
+		return carrierhttp.AttributeUnsold(result, message, p.Shipment)
 	}
 	return a.AttributePurchase(result, p.Shipment)
 }
