@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/machine"
 )
 
@@ -207,6 +208,43 @@ func TestRiskedByPeopleLeavesTheDailyLimit(t *testing.T) {
 			require.EqualValues(t, 1200, b.risk().RiskedCents)
 		})
 	}
+}
+
+func TestRiskKeepsItsReservedPrice(t *testing.T) {
+	t.Parallel()
+	const reserved, price = 900, 600 // Without any known price, a call in doubt counts for 10% of the spend limit.
+	for name, tt := range map[string]struct {
+		leave   func(*searchBundle)
+		counted int
+	}{
+		"Replaced": {exits["Replaced"], reserved},
+		"TryAgain": {exits["TryAgain"], 0}, // An operator has found the call unsold.
+		"ShippedAnyway": {func(b *searchBundle) {
+			b.shipAnyway(2000)
+			require.Equal(b.t, Pending, b.searchAMinute().State)
+			require.Equal(b.t, reserved, b.charged())
+			require.NoError(b.t, b.work(b.id))
+		}, reserved},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b := setupRisk(t, withSearch())
+			b.limitSpend(10 * reserved)
+			b.loseResponse()
+			require.Equal(t, reserved, b.charged())
+			tt.leave(b)
+			require.EqualValues(t, reserved, b.risk().RiskedCents)
+			require.Equal(t, tt.counted+price, b.charged())
+			b.reveal()
+			require.Equal(t, tt.counted+price, b.charged(), "the label that was found must not count again")
+		})
+	}
+}
+
+// charged returns how much of the spend limit is used.
+func (b *searchBundle) charged() int {
+	b.t.Helper()
+	return b.count(`SELECT ` + accountstate.ChargedSQL + ` + ` + accountstate.InFlightSQL + ` FROM carrier_accounts AS a`)
 }
 
 func TestReplacedOrderEndsWithProofIfItCan(t *testing.T) {

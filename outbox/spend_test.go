@@ -14,9 +14,14 @@ import (
 func setupSpend(t *testing.T, caps carrier.Capabilities, limit int64) *testBundle {
 	t.Helper()
 	b := setup(t, caps)
-	require.NoError(t, b.box.Accounts().Register(t.Context(), "sim", limit))
-	b.exec(`UPDATE carrier_accounts SET limit_time_zone = format('UTC%s', to_char(extract(hour FROM now() AT TIME ZONE 'UTC') - 12, 'SG00'))`)
+	b.limitSpend(limit)
 	return b
+}
+
+func (b *testBundle) limitSpend(limit int64) {
+	b.t.Helper()
+	require.NoError(b.t, b.box.Accounts().Register(b.t.Context(), "sim", limit))
+	b.exec(`UPDATE carrier_accounts SET limit_time_zone = format('UTC%s', to_char(extract(hour FROM now() AT TIME ZONE 'UTC') - 12, 'SG00'))`)
 }
 
 func (b *testBundle) requireSpend(state AccountState, spent, reserved int64) {

@@ -17,25 +17,25 @@ const riskLock = 0x7269736b
 // priceRisk returns the estimated price of the intent's open call, and whether the account's daily limit covers it. The
 // answer holds until the transaction ends.
 //
-// Without a quote or a recent price, the estimate is 10% of the limit.
+// Without a quote, a reservation or a recent price, the estimate is 10% of the limit.
 func priceRisk(ctx context.Context, tx pgx.Tx, s *state, r result) (cents int64, affordable bool, err error) {
-	var recent, risked int64
+	var estimate, risked int64
 	batch := &pgx.Batch{}
 	batch.Queue(`SELECT pg_advisory_xact_lock($1, hashtext($2))`, riskLock, s.carrier)
 	batch.Queue(`
 		SELECT
-			(SELECT `+settle.RecentPriceSQL+` FROM label_intents AS i WHERE i.intent_id = $2),
+			(SELECT `+settle.OpenCallPriceSQL+` FROM label_intents AS i WHERE i.intent_id = $2),
 			(
 				SELECT coalesce(sum(cents), 0)::bigint FROM risked_calls
 				WHERE carrier = $1 AND accepted_by = 'account'
 					AND risked_at >= date_trunc('day', now(), coalesce((SELECT limit_time_zone FROM carrier_accounts WHERE carrier = $1), 'UTC'))
 			)`, s.carrier, s.intentID,
-	).QueryRow(func(row pgx.Row) error { return row.Scan(&recent, &risked) })
+	).QueryRow(func(row pgx.Row) error { return row.Scan(&estimate, &risked) })
 	if err := tx.SendBatch(ctx, batch).Close(); err != nil {
 		return 0, false, fmt.Errorf("reading today's risked calls: %w", err)
 	}
 	limit := s.ShipAnyway.DailyLimitCents
-	cents = cmp.Or(r.quote, recent, max(1, limit/10))
+	cents = cmp.Or(r.quote, estimate, max(1, limit/10))
 	return cents, risked+cents <= limit, nil
 }
 
