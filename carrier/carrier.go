@@ -74,8 +74,14 @@ type Preparation struct {
 	Refusal Result
 }
 
-// Rescheduler is a carrier that chooses the new ship date of an order whose date has passed. At other carriers, the new
-// date is today.
+// Calendar is an account's collection schedule.
+type Calendar interface {
+	// NextShipDate returns the default ship date of a shipment that is ordered now, as YYYY-MM-DD.
+	NextShipDate(s Shipment, now time.Time) string
+}
+
+// Rescheduler is a carrier that chooses the new ship date of an order whose date has passed. If the account has a
+// calendar, the shipment already has that calendar's date, which the carrier may postpone.
 type Rescheduler interface {
 	// Reschedule returns the new date as YYYY-MM-DD. It sends no request.
 	Reschedule(s Shipment) string

@@ -120,7 +120,7 @@ carriers:
 		require.NoError(t, err)
 	}
 	var err error
-	b.buyer, err = b.box.NewBuyer(map[string]Account{kind: {Carrier: adapter, Timeout: 20 * time.Second}})
+	b.buyer, err = b.box.NewBuyer(map[string]Account{kind: {Carrier: adapter, Timeout: 20 * time.Second, Calendar: set.Calendar(kind)}})
 	require.NoError(t, err)
 
 	address := carrier.Address{
@@ -153,6 +153,10 @@ func acceptedRequests(set *accounts.Set) string {
 	return strings.ReplaceAll(sent.String(), "-", "")
 }
 
+type fixedCalendar string
+
+func (c fixedCalendar) NextShipDate(carrier.Shipment, time.Time) string { return string(c) }
+
 func TestShipDate(t *testing.T) {
 	t.Parallel()
 	dated := func(zone string) Submission {
@@ -173,6 +177,19 @@ func TestShipDate(t *testing.T) {
 		first.Shipment.TimeZone = eastZone
 		require.Equal(t, first, b.carrier.calls[1])
 		require.Equal(t, s.Shipment.ShipDate, b.shipDate())
+	})
+
+	t.Run("FollowsTheCalendar", func(t *testing.T) {
+		t.Parallel()
+		b, next := setup(t, keyed), eastDate(3)
+		b.use(map[string]Account{"sim": {Carrier: b.carrier, Timeout: 20 * time.Second, Calendar: fixedCalendar(next)}})
+		b.carrier.will(reply{charge: true, answer: unknown})
+		id := b.accept(dated(eastZone)).IntentID
+		require.Error(t, b.work(id))
+		b.use(map[string]Account{"sim": {Carrier: b.carrier, Timeout: 20 * time.Second, Calendar: fixedCalendar(eastDate(4))}})
+		b.workUntilSettled(id)
+		require.Equal(t, next, b.carrier.calls[0].Shipment.ShipDate)
+		require.Equal(t, b.carrier.calls[0], b.carrier.calls[1])
 	})
 
 	t.Run("IsStoredWithTheCall", func(t *testing.T) {

@@ -35,6 +35,19 @@ func (c *Catalog) Normalize(name string, s carrier.Shipment, orderID string, now
 	return clean, changed, problems
 }
 
+// Calendar returns the named account's collection schedule, or nil if there is no such account.
+func (c *Catalog) Calendar(name string) carrier.Calendar {
+	if account, ok := c.carriers[name]; ok {
+		return &account
+	}
+	return nil
+}
+
+// NextShipDate implements [carrier.Calendar].
+func (l listed) NextShipDate(s carrier.Shipment, now time.Time) string {
+	return l.defaults.Schedule.Next(timezone.In(now, s.TimeZone), s.ShipFrom.Country, new(l.carrier.Limits(s)))
+}
+
 // NotAnAccount returns the text of the field error for a name that no account has.
 func (c *Catalog) NotAnAccount(name string) string {
 	if len(c.carriers) == 0 {

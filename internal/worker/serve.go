@@ -209,6 +209,7 @@ func (w *worker) addAccounts(carriers *catalog.Catalog) map[string]time.Duration
 			Carrier: c, Timeout: w.settings.CarrierTimeout, RequestsPerMinute: own.RequestsPerMinute, RatePerSecond: own.RatePerSecond,
 			OptionsSum: own.OptionsSum, Tracking: outbox.Tracking(own.Tracking), Company: carriers.Company(identity.Name, ""),
 			DoubtBudget: own.DoubtBudget, ShipAnyway: outbox.ShipAnyway(own.ShipAnyway), Configuration: identity.Settings,
+			Calendar: carriers.Calendar(identity.Name),
 		}
 		if n := len(carriers.Names()); n > 1 {
 			account.Share = shareOf(w.settings.MaxWorkers, n)

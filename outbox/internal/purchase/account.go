@@ -51,6 +51,9 @@ type Account struct {
 
 	// Tracking makes a tracker check the account's labels for a first scan. The zero value turns that off.
 	Tracking tracking.Settings
+
+	// Calendar replaces a ship date that has passed. If it is nil, the new date is today or that of a [carrier.Rescheduler].
+	Calendar carrier.Calendar
 }
 
 // Gate limits one worker's calls to an account, after the dispatcher has allowed them. If it also has a method

@@ -20,7 +20,7 @@ func (a *Attempt) recordAndCall(ctx context.Context, lookup machine.Conclusion) 
 	if a.foreignPayer(a.Order.Carrier) {
 		return a.refuseForeignPayer(ctx, lookup), nil
 	}
-	a.SetShipDate(currentShipDate(a.adapter, &a.Order.Shipment, a.DatabaseTime(a.cfg.Now())))
+	a.SetShipDate(currentShipDate(a.pass.Account, &a.Order.Shipment, a.DatabaseTime(a.cfg.Now())))
 
 	// If an earlier call was sent, the order was quoted before it. An assumed call may never have been sent.
 	if lookup.Reason == "" || a.Before.Restored {

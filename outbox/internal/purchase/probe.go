@@ -53,7 +53,7 @@ func (s *Service) shipmentAt(ctx context.Context, adapter carrier.Carrier, inten
 	err := s.cfg.Txn.DB.QueryRow(ctx, `SELECT `+failover.RequestSQL("$2")+` FROM label_intents AS i WHERE i.intent_id = $1`, intentID, adapter.Name()).Scan(&request)
 	ok = err == nil && json.Unmarshal(request, &ship) == nil
 	ship.Billing = nil // The payer's number may belong to the carrier of another choice.
-	ship.ShipDate = currentShipDate(adapter, &ship, s.cfg.Now())
+	ship.ShipDate = currentShipDate(Account{Carrier: adapter}, &ship, s.cfg.Now())
 	return ship, ok
 }
 

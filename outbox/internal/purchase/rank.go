@@ -93,7 +93,7 @@ func (a *Attempt) quoteChoice(ctx context.Context, c *failover.Choice) {
 		c.Unquoted = machine.NoRates
 		return
 	}
-	ship.ShipDate = currentShipDate(account.Carrier, &ship, a.Before.Now)
+	ship.ShipDate = currentShipDate(account, &ship, a.Before.Now)
 	rates, err := quote(ctx, a.pass.quotes[c.Carrier], rater, ship, min(account.Timeout, rankTimeout), a.timeLeft()/2)
 	price, quoted := machine.PriceOf(rates, ship.Service)
 	fault, _ := errors.AsType[*carrier.AccountError](err)

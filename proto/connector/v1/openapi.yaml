@@ -52,7 +52,7 @@ paths:
         repeat can still deliver the label.
 
         Every attempt for an order has the same body, with one exception. If no earlier attempt can have bought a label,
-        a `ship_date` that has passed moves to today. The key stays the same.
+        a `ship_date` that has passed moves to the account's next collection day. The key stays the same.
 
         A connector of class `keyed` has further duties:
 
