@@ -176,7 +176,7 @@ func TestBalanceInAMessageHoldsTheAccountUnlessItIsAnEcho(t *testing.T) {
 		"usps":       {"/v3/label", `{"error": {"code": "400", "message": "Insufficient funds"}}`},
 		"easypost":   {"/buy", `{"error": {"code": "SHIPMENT.POSTAGE.FAILURE", "message": "Insufficient funds"}}`},
 		"easyship":   {"/shipments", `{"error": {"code": "invalid_request", "message": "Insufficient funds"}}`},
-		"shipengine": {"/labels/shipment", `{"errors": [{"error_code": "unspecified", "message": "Insufficient funds"}]}`},
+		"shipengine": {"/labels/shipment", `{"errors": [{"error_source": "carrier", "error_type": "business_rules", "error_code": "unspecified", "message": "Insufficient funds"}]}`},
 	} {
 		set, s := accounts.Start(t), plain(kind)
 		set.Respond(response[0], http.StatusBadRequest, []byte(response[1]))
