@@ -377,6 +377,7 @@ CREATE TABLE public.carrier_accounts (
     recovered_at timestamp with time zone,
     throttled_at timestamp with time zone,
     limit_time_zone text DEFAULT 'UTC'::text NOT NULL,
+    fault_intent_id uuid,
     CONSTRAINT carrier_accounts_fault_check CHECK ((fault = ANY (ARRAY['out_of_funds'::text, 'bad_credentials'::text])))
 );
 
@@ -515,7 +516,8 @@ CREATE TABLE public.dispatch_tickets (
     quote_cents bigint NOT NULL,
     retries integer NOT NULL,
     route text[],
-    wake_at timestamp with time zone
+    wake_at timestamp with time zone,
+    traits text[]
 )
 WITH (autovacuum_vacuum_scale_factor='0.02', autovacuum_vacuum_threshold='1000');
 

@@ -425,9 +425,9 @@ func TestCarrierDown(t *testing.T) {
 	require.Equal(t, []bool{true, false}, []bool{down, trial})
 
 	b.age(first, time.Hour)
-	require.Equal(t, []uuid.UUID{first}, b.released(), "one trial")
-	require.NoError(t, b.work(first))
-	require.Equal(t, []uuid.UUID{second}, b.released())
+	require.Equal(t, []uuid.UUID{second}, b.released(), "one trial, with the newest order")
+	require.NoError(t, b.work(second))
+	require.Equal(t, []uuid.UUID{first}, b.released())
 	down, _ = b.box.CarrierDown("sim")
 	require.False(t, down)
 }

@@ -129,7 +129,7 @@ func TestAnOrdersLastCallIsNotSpentOnATrial(t *testing.T) {
 			for i := 0; i < 10 && b.row(id).Jobs > 0; i++ {
 				b.workOn(id, 1)
 			}
-			b.age(id, time.Hour) // Any other call's backoff would have ended.
+			b.age(id, 5*time.Minute) // Any other call's backoff would have ended.
 			require.Empty(t, slices.Concat(b.released(), b.released()))
 			require.NotEmpty(t, c.quoted, "the probe has succeeded, but purchases may still fail")
 			require.Equal(t, "carrier_down", b.waiting(id).Reason)
@@ -138,7 +138,7 @@ func TestAnOrdersLastCallIsNotSpentOnATrial(t *testing.T) {
 			if otherOrderComes {
 				b.attempted()
 			} else {
-				b.age(id, 3*time.Hour)
+				b.age(id, 10*time.Minute)
 			}
 			require.Equal(t, []uuid.UUID{id}, b.released())
 			require.NoError(t, b.work(id))

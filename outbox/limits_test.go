@@ -109,7 +109,7 @@ func TestRepeatedRefusalEndsTheIntent(t *testing.T) {
 		unclear := carrier.Result{Outcome: carrier.NotBought, AboutOrder: true, Message: "Invalid phone number."}
 		b.carrier.will(slices.Repeat([]reply{{answer: unclear}}, times)...)
 		for range times {
-			b.exec(`UPDATE label_intents SET not_before = NULL`)
+			b.exec(`UPDATE label_intents SET not_before = NULL, first_called_at = first_called_at - interval '30 seconds'`)
 			_ = b.work(id)
 		}
 	}
@@ -136,7 +136,7 @@ func TestASaleDuringAPartialOutageRejectsNoOrder(t *testing.T) {
 	s, id := b.accepted()
 	refuse := func() {
 		b.carrier.will(reply{answer: carrier.Result{Outcome: carrier.NotBought, AboutOrder: true, Message: "No rates."}})
-		b.exec(`UPDATE label_intents SET not_before = NULL`)
+		b.exec(`UPDATE label_intents SET not_before = NULL, first_called_at = first_called_at - interval '30 seconds'`)
 		_ = b.work(id)
 	}
 	refuse()

@@ -241,6 +241,15 @@ func TestRiskKeepsItsReservedPrice(t *testing.T) {
 	}
 }
 
+func TestALargeSpendLimitDoesNotPreventShippingAnyway(t *testing.T) {
+	t.Parallel()
+	b := setupRisk(t, withSearch())
+	b.limitSpend(1_000_000)
+	b.loseResponse()
+	b.shipAnyway(2000)
+	require.Equal(t, Pending, b.searchAMinute().State)
+}
+
 // charged returns how much of the spend limit is used.
 func (b *searchBundle) charged() int {
 	b.t.Helper()

@@ -852,10 +852,22 @@ var table = []mutant{
 		"an outage would send every order to manual review",
 	},
 	{
-		"a packer's order is the trial", "outbox/internal/dispatch/policy/release.go",
-		one(`w.Class != High ||`, `true ||`),
-		"./outbox", "TestAProbeEndsTheBackoff",
-		"the packer would wait for a person",
+		"the oldest order is the trial", "outbox/internal/dispatch/policy/trial.go",
+		one(`-w.Since.UnixMicro()`, `w.Since.UnixMicro()`),
+		"./test/outage", "TestOrdersBehindABadBatchSell",
+		"good orders would wait for every bad one",
+	},
+	{
+		"a failing kind keeps its turn", "outbox/internal/dispatch/policy/kinds.go",
+		one(`len(orders[t]) >= several`, `false`),
+		"./outbox/internal/dispatch/policy", "TestLimitsHoldWhileAServiceFails",
+		"it would stop the account again after each sale",
+	},
+	{
+		"one order's repeats count", "outbox/internal/dispatch/policy/kinds.go",
+		one(`distinct = 0`, `distinct = 1`),
+		"./outbox/internal/dispatch/policy", "TestOneOrdersRepeatsChangeNoState",
+		"one bad order would move the others to another carrier",
 	},
 	{
 		"an order's last call is the trial", "outbox/internal/purchase/router.go",
@@ -871,7 +883,7 @@ var table = []mutant{
 	},
 	{
 		"failed trials do not back off", "outbox/internal/dispatch/policy/backoff.go",
-		one(`a.shareOfOutage(3, least, most)`, `least`),
+		one(`o.share(3, least, most)`, `least`),
 		"./outbox/internal/dispatch/policy", "TestAnHoursOutageStaysWithinTheBudget",
 		"a long outage would cost an order every 30 seconds",
 	},

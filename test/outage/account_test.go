@@ -31,7 +31,7 @@ var (
 	atShipEngine = account{"shipengine", "shipengine", simserver.Lookup, "/shipengine/v1", "/labels/shipment/*", "account: S, options: {carrier_id: se-1}"}
 	atEasyship   = account{
 		"easyship", "easyship", simserver.Keyed, "/easyship/2023-01", "/shipments",
-		"account: E, options: {services: {ground: c3e97b11-2842-44f1-84d1-afaa6b3f0a7c, express: c3e97b11-2842-44f1-84d1-afaa6b3f0a7c}}",
+		"account: E, options: {services: {ground: c3e97b11-2842-44f1-84d1-afaa6b3f0a7c, express: 01563646-58c1-4607-8fe0-cae3e33c0001}}",
 	}
 	atUSPS = account{
 		"usps", "usps", simserver.Keyed, "/usps", "/labels/v3/label",

@@ -114,12 +114,43 @@ func TestFailingOrders(t *testing.T) {
 		{account: atUPS, scope: oneService, failure: purchasesFail, length: 11 * minute, ahead: 30, silence: 8 * minute, gap: minute},
 		{account: atUPS, scope: oneOrder, failure: shipperRefused, length: 3 * minute, ahead: 1, silence: minute, gap: 20 * second, alternative: true},
 		{account: atEasyPost, scope: oneDestination, failure: internalError, length: 2 * minute, sold: 1, ahead: 2, silence: second, gap: 30 * second},
-		{account: atUSPS, scope: allOrders, failure: purchasesFail, length: 9 * minute, ahead: 2, silence: 9 * minute},
+		{account: lookupConnector, scope: allOrders, failure: purchasesFail, length: 9 * minute, ahead: 2, silence: 9 * minute},
+		{account: keyedConnector, scope: allOrders, failure: purchasesFail, length: 40 * minute, ahead: 1, silence: 40 * minute},
 	} {
 		t.Run(s.String(), func(t *testing.T) {
 			t.Parallel()
 			s.play(t, rand.New(rand.NewPCG(0, 0))).check(t)
 		})
+	}
+}
+
+// The failing orders differ from the others in nothing that the dispatcher can see.
+func TestOrdersBehindABadBatchSell(t *testing.T) {
+	t.Parallel()
+	const bad, behind = 30, 21
+	w := newWorld(t, atUPS)
+	w.gateway.subset.Store(newSubset(func(order int) failure { return map[bool]failure{true: purchasesFail}[order < bad] }))
+	for _, n := range []int{bad, behind} {
+		w.submit(n, good, func(s *outbox.Submission) { s.Shipment.ShipTo.Name = fmt.Sprint("Customer ", len(w.orders)) })
+		w.run(2*time.Second, time.Second, nil)
+	}
+	w.run(time.Minute, time.Second, nil)
+	require.Len(t, w.gateway.sim.Entries(), behind)
+}
+
+func TestAFaultEndsWithItsOnlyOrder(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, atUPS)
+	w.gateway.subset.Store(newSubset(func(int) failure { return shipperRefused }))
+	for _, confirmed := range []bool{false, true} {
+		w.submit(1, good, func(s *outbox.Submission) {
+			s.Shipment.ShipTo.Name, s.BuyBy = "Customer 0", w.now().Add(40*time.Second)
+		})
+		w.run(30*time.Second, 5*time.Second, nil)
+		require.True(t, w.hasFault())
+		w.run(30*time.Second, 5*time.Second, nil)
+		require.Equal(t, len(w.orders), w.count(outbox.Rejected))
+		require.Equal(t, confirmed, w.hasFault())
 	}
 }
 
@@ -133,8 +164,7 @@ type history struct {
 	affected        []bool
 	began, repaired time.Time
 
-	// alarmed is true if the account was ever down or had a fault.
-	alarmed bool
+	wasDown bool
 }
 
 func (s scenario) play(t *testing.T, rng *rand.Rand) *history {
@@ -142,7 +172,7 @@ func (s scenario) play(t *testing.T, rng *rand.Rand) *history {
 	h := &history{scenario: s, w: w, rng: rng}
 	dice := map[int]*rand.Rand{} // Each order has its own, so that the order of concurrent requests does not matter.
 	seed := rng.Uint64()
-	w.gateway.subset.Store(&subset{shipments: map[string]int{}, purchases: map[int]int{}, failureOf: func(order int) failure {
+	w.gateway.subset.Store(newSubset(func(order int) failure {
 		if dice[order] == nil {
 			dice[order] = rand.New(rand.NewPCG(seed, uint64(order)))
 		}
@@ -150,7 +180,7 @@ func (s scenario) play(t *testing.T, rng *rand.Rand) *history {
 			return s.failure
 		}
 		return ""
-	}})
+	}))
 	h.order(s.sold, false)
 	w.run(time.Minute, time.Second, w.finished)
 	require.Len(t, w.gateway.sim.Entries(), s.sold)
@@ -180,7 +210,7 @@ func (h *history) change(apply func()) {
 
 func (h *history) wait(d time.Duration) {
 	h.w.run(d, 3*time.Second, nil)
-	h.alarmed = h.alarmed || h.w.alarmed()
+	h.wasDown = h.wasDown || h.w.isDown()
 }
 
 // order submits orders that are random in everything but what makes them fail.

@@ -24,10 +24,12 @@ type outcome struct {
 
 func (o outcome) took() time.Duration { return o.Ended.Sub(o.Created) }
 
-// alarmed reports whether an account is in a state that raises an alert.
-func (w *world) alarmed() bool {
-	return testdb.Value[bool](w.t, w.db, `
-		SELECT EXISTS (SELECT FROM dispatch_accounts WHERE down) OR EXISTS (SELECT FROM carrier_accounts WHERE fault IS NOT NULL)`)
+func (w *world) isDown() bool {
+	return testdb.Value[bool](w.t, w.db, `SELECT EXISTS (SELECT FROM dispatch_accounts WHERE down)`)
+}
+
+func (w *world) hasFault() bool {
+	return testdb.Value[bool](w.t, w.db, `SELECT EXISTS (SELECT FROM carrier_accounts WHERE fault IS NOT NULL)`)
 }
 
 func (h *history) check(t *testing.T) {
@@ -62,7 +64,8 @@ func (h *history) checkOthers(t *testing.T, others []outcome) {
 	}
 	if h.scope == oneOrder {
 		limit = promptly
-		require.False(t, h.alarmed || h.w.alarmed(), "one order has changed the account's state")
+		require.False(t, h.wasDown, "one order has stopped the account")
+		require.False(t, h.w.hasFault(), "a fault has outlasted its order")
 	}
 	var switched int
 	for _, o := range others {

@@ -189,7 +189,11 @@ func (o outage) run(t *testing.T) {
 	t.Logf("rejected=%d failed=%d reviews=%d waiting=%d resumed=%s", rejected, failed, reviews, w.waiting, resumed)
 	w.checkLedgers()
 	require.Zero(t, rejected, "rejected orders")
-	require.Zero(t, failed, "failed orders")
+	var lastCalls int
+	if o.failure == purchasesFail && o.traffic == quiet && slices.Contains(lookupAccounts, o.account) {
+		lastCalls = o.minutes / 15 // No probe shows the outage, and no other order can test the account.
+	}
+	require.LessOrEqual(t, failed, lastCalls, "failed orders")
 	require.Zero(t, w.waiting, "orders that still wait 15 minutes after the repair")
 	require.True(t, inTime || o.traffic.alternative, "sales must resume within %s", o.resumeLimit())
 	switch {

@@ -38,6 +38,10 @@ type subset struct {
 	purchases map[int]int // The number of purchase requests, by order
 }
 
+func newSubset(failureOf func(order int) failure) *subset {
+	return &subset{failureOf: failureOf, shipments: map[string]int{}, purchases: map[int]int{}}
+}
+
 // identify returns the order of a quote, preparation or purchase, or -1, and how the request fails.
 func (s *subset) identify(r *http.Request, sells bool) (int, failure) {
 	body, _ := io.ReadAll(r.Body)

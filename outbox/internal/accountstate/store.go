@@ -44,6 +44,9 @@ const StateSQL = `CASE
 	ELSE 'active'
 END`
 
+// HoldSQL is the State that holds an intent i at an account a, or NULL. A fault that only another order has met holds nothing.
+const HoldSQL = `nullif(nullif(` + StateSQL + `, 'active'), CASE WHEN a.fault_intent_id <> i.intent_id THEN a.fault END)`
+
 // SystemActor is the actor of an automatic pause.
 const SystemActor = "waybill"
 
@@ -172,7 +175,9 @@ func (s Store) Resume(ctx context.Context, name, actor, reason string) error {
 				WHEN down OR memory ? 'health' AND NOT memory ? 'aside' -- A failing kind's trial must not stop the other orders.
 				THEN '{"failures": `+strconv.Itoa(policy.DownAfter)+`, "health": {"state": "recovering"}}'::jsonb ELSE '{}'
 			END
-		WHERE carrier = $1 AND (down OR memory ? 'health' OR (memory -> 'failures')::integer > 0)`, `
+		WHERE carrier = $1 AND (down OR memory ? 'health' OR EXISTS (
+			SELECT FROM dispatch_tickets WHERE carrier = $1 AND need = `+strconv.Itoa(int(policy.LastCall))+`
+		))`, `
 		UPDATE carrier_accounts
 		SET paused_by = NULL, paused_at = NULL, pause_reason = '', unreadable_run = 0, throttled_until = NULL, throttled_at = NULL,
 			`+clearFault+`

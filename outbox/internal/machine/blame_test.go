@@ -27,7 +27,7 @@ func TestBlame(t *testing.T) {
 		"FailuresInAnOutage":         {notBought, BlameAccount, 0, Failed, day},
 		"RepeatsInAnOutage":          {unknown, BlameAccount, 0, InDoubt, day},
 		"ExplicitLimit":              {notBought, BlameAccount, 50, Failed, 0},
-		"UnclearWhileOthersSell":     {unclear, BlameOrder, 0, Rejected, 0},
+		"UnclearWhileOthersSell":     {unclear, BlameOrder, 0, Rejected, 30 * time.Second},
 		"UnclearAlone":               {unclear, BlameUnknown, 0, Rejected, 10 * time.Minute},
 		"UnclearInAnOutage":          {unclear, BlameAccount, 0, Rejected, day},
 		"CredentialsWhileOthersSell": {credentials, BlameOrder, 0, Rejected, 2 * heldDelay},

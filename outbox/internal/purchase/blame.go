@@ -48,7 +48,7 @@ func (a *Attempt) weigh(ctx context.Context, before machine.Progress, res carrie
 		return machine.BlameAccount
 	case before.AwaitsBlame(res):
 		return a.investigate(ctx, preparation && res.AboutOrder)
-	case before.Spent() >= policy.DownAfter && res.Outcome != carrier.Bought && !machine.Unclear(res):
+	case before.Blame == machine.BlameUnknown && before.Spent() >= policy.DownAfter && res.Outcome != carrier.Bought && !machine.Unclear(res):
 		// One or two orders do not trip the breaker, but must outlast an outage too.
 		if sold, _, _ := a.pass.Permit.SoldSince(ctx, before.LastCallUntil); !sold {
 			return machine.BlameAccount

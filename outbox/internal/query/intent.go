@@ -77,7 +77,7 @@ func (f FieldList) Pointers() []string { return strings.Fields(string(f)) }
 
 // HoldColumn selects [Intent.Hold] for an intent i.
 const HoldColumn = `coalesce(CASE WHEN i.finished_at IS NULL THEN (
-	SELECT nullif(` + accountstate.StateSQL + `, 'active') FROM carrier_accounts AS a WHERE a.carrier = i.carrier
+	SELECT ` + accountstate.HoldSQL + ` FROM carrier_accounts AS a WHERE a.carrier = i.carrier
 ) END, '')`
 
 // nextSearch selects [Intent.NextSearch] for an intent i.

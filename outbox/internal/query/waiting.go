@@ -49,7 +49,7 @@ var parkedColumn = `CASE WHEN i.finished_at IS NULL THEN (
 		WHEN (SELECT u.removed FROM unserved_accounts AS u WHERE u.carrier = t.carrier) THEN 'account_removed'
 		WHEN t.need = 0 THEN CASE WHEN a.throttled_until > now() THEN 'throttled' WHEN d.pace_seconds > 0 THEN 'request_limit' ELSE 'queued' END
 		ELSE coalesce(
-			nullif(` + accountstate.StateSQL + `, 'active'),
+			` + accountstate.HoldSQL + `,
 			CASE WHEN t.need >= 4 OR d.down OR d.memory ? 'health' AND NOT d.memory ? 'aside' THEN 'carrier_down' END,
 			nullif(d.bottleneck, ''), 'queued'
 		)

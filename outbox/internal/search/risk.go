@@ -7,6 +7,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/settle"
 )
@@ -19,22 +20,26 @@ const riskLock = 0x7269736b
 //
 // Without a quote, a reservation or a recent price, the estimate is 10% of the limit.
 func priceRisk(ctx context.Context, tx pgx.Tx, s *state, r result) (cents int64, affordable bool, err error) {
-	var estimate, risked int64
+	var estimate, guess, risked int64
 	batch := &pgx.Batch{}
 	batch.Queue(`SELECT pg_advisory_xact_lock($1, hashtext($2))`, riskLock, s.carrier)
 	batch.Queue(`
 		SELECT
 			(SELECT `+settle.OpenCallPriceSQL+` FROM label_intents AS i WHERE i.intent_id = $2),
+			coalesce((SELECT daily_limit_cents / $3 FROM carrier_accounts WHERE carrier = $1), 0),
 			(
 				SELECT coalesce(sum(cents), 0)::bigint FROM risked_calls
 				WHERE carrier = $1 AND accepted_by = 'account'
 					AND risked_at >= date_trunc('day', now(), coalesce((SELECT limit_time_zone FROM carrier_accounts WHERE carrier = $1), 'UTC'))
-			)`, s.carrier, s.intentID,
-	).QueryRow(func(row pgx.Row) error { return row.Scan(&estimate, &risked) })
+			)`, s.carrier, s.intentID, policy.UnpricedShare,
+	).QueryRow(func(row pgx.Row) error { return row.Scan(&estimate, &guess, &risked) })
 	if err := tx.SendBatch(ctx, batch).Close(); err != nil {
 		return 0, false, fmt.Errorf("reading today's risked calls: %w", err)
 	}
 	limit := s.ShipAnyway.DailyLimitCents
+	if estimate == guess && risked+guess > limit { // A share of a large spend limit is no price, and must not stop the order.
+		estimate = 0
+	}
 	cents = cmp.Or(r.quote, estimate, max(1, limit/10))
 	return cents, risked+cents <= limit, nil
 }

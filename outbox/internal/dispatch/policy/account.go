@@ -93,7 +93,7 @@ func (a *Account) Obstacle(need Need, now time.Time) Reason {
 	switch {
 	case need.spends() && a.SpendLimit > 0 && a.Spent+a.Reserved >= a.SpendLimit:
 		return SpendReserved
-	case need.Buys() && a.TrialsOnly(need, now) == "" && a.InFlight >= a.window(now):
+	case need.Buys() && a.TrialsOnly(need, now) == "" && a.InFlight >= a.windowFor(need, now):
 		return Concurrency
 	case need.Buys() && a.nextPurchase(now).Sub(now) > Horizon:
 		return PurchaseRate
@@ -253,7 +253,7 @@ func (a *Account) Standing(now time.Time) Standing {
 	}
 	if a.Paused || a.exhausted() {
 		s.Reason = a.Hold(Purchase, now)
-	} else if s.Reason == "" && a.Draining && a.InFlight >= a.window(now) {
+	} else if s.Reason == "" && a.Draining && a.InFlight >= a.windowFor(Purchase, now) {
 		s.Reason = CarrierDown
 	}
 	s.Trial = (s.Reason != "" || a.Draining) && !s.Silent && a.Obstacle(Purchase, now) == ""

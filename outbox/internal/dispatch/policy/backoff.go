@@ -31,8 +31,10 @@ func (a *Account) backoff(o Outage, need Need) time.Duration {
 	switch need &^= SetAside; {
 	case !o.LeftInDoubt:
 		return TrialEvery
-	case need == LastCall:
+	case need == LastCall && a.Failures == 1: // Only this order has failed, so it may be the cause.
 		return min(10*a.QuietPeriod, lastCallBackoff)
+	case need == LastCall:
+		return lastCallBackoff
 	case a.risksReview(), need == Retry && a.QuietPeriod > 0:
 		return o.share(0.9, TrialEvery, maxBackoff)
 	default:
@@ -92,6 +94,9 @@ func (a *Account) dueAt(need Need, now time.Time) (at time.Time) {
 	}
 	if need&SetAside != 0 {
 		at = latest(at, a.Aside.after(a.backoff(a.Aside.Outage, need), now))
+		if slices.ContainsFunc(a.Waiting, Need.buysInTurn) { // The failing kinds are served last, but must not starve.
+			at = latest(at, a.Aside.after(time.Minute, now))
+		}
 	}
 	return at
 }

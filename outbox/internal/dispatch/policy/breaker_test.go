@@ -68,8 +68,10 @@ func TestTransitions(t *testing.T) {
 		{healthy, "nine failures", healthy, 0, all(), responses(9, policy.Failed)},
 		{healthy, "ten failures", down, 5 * second, all(), failing},
 		{healthy, "ten failures around a sale", healthy, 0, all(responses(9, policy.Failed), responses(1, policy.Sold)), responses(1, policy.Failed)},
+		{healthy, "two orders fail for a minute", healthy, 0, trial(0, policy.Failed), trial(minute, policy.Failed)},
+		{healthy, "three orders fail for a minute", down, 5 * second, responses(2, policy.Failed), trial(minute, policy.Failed)},
 		{healthy, "thirty refusals", healthy, 0, all(), responses(30, policy.Refused)},
-		{healthy, "ten unclear refusals", recovering, 0, all(), unclear},
+		{healthy, "three unclear refusals", recovering, 0, all(), unclear},
 		{healthy, "ten unknown outcomes", down, 5 * second, keyed, losing},
 		{healthy, "four orders in doubt", healthy, 0, all(), responses(4, policy.NeedsReview)},
 		{healthy, "half of the doubt budget", down, 5 * second, all(), overBudget},
@@ -85,15 +87,15 @@ func TestTransitions(t *testing.T) {
 		{down, "all orders have an alternative", down, 30 * minute, longOutage, waiting()},
 		{down, "a purchase from before the outage sells", down, 5 * second, overBudget, responses(1, policy.Sold)},
 		{down, "a search finds a label", healthy, 0, overBudget, func(b *breaker) { b.ResolveDoubt(time.Time{}) }},
-		{down, "only last calls wait", down, time.Hour, lastCalls, after(2 * time.Hour)},
+		{down, "only last calls wait", down, 5 * minute, lastCalls, after(10 * minute)},
 		{down, "a probe shows recovery to last calls", recovering, 0, lastCalls, recovers},
 		{down, "a lookup finds the latest trial's label", down, 5 * second, all(lastCalls, trial(0, policy.Lost)), func(b *breaker) {
 			b.ResolveDoubt(b.LastPurchase.Add(second))
 		}},
-		{down, "a lookup finds an earlier call's label", down, 3 * time.Hour, all(lastCalls, trial(0, policy.Lost)), func(b *breaker) {
+		{down, "a lookup finds an earlier call's label", down, 15 * minute, all(lastCalls, trial(0, policy.Lost)), func(b *breaker) {
 			b.ResolveDoubt(b.LastPurchase.Add(-second))
 		}},
-		{down, "a lone last call waits", down, 20 * minute, all(lookup, trial(0, policy.Lost), trial(2*minute, policy.Lost)), waiting(policy.LastCall)},
+		{down, "the last calls of two orders wait", down, 15 * minute, all(lookup, trial(0, policy.Lost), trial(2*minute, policy.Lost)), waiting(policy.LastCall)},
 
 		{recovering, "the trial is sent", recovering, 0, all(failing, after(minute)), send},
 		{recovering, "the trial sells", healthy, 0, all(failing, after(minute)), trial(0, policy.Sold)},

@@ -2,7 +2,6 @@ package policy_test
 
 import (
 	"math/rand/v2"
-	"slices"
 	"testing"
 	"time"
 
@@ -105,11 +104,12 @@ func stopped() *policy.Account {
 	return &a
 }
 
-func TestTheTrialIsABulkOrderWithoutAnAlternative(t *testing.T) {
+func TestTheTrialIsTheNewestOrderWithoutAnAlternative(t *testing.T) {
 	t.Parallel()
 	a, now := stopped(), epoch.Add(time.Minute)
 	a.Waiting = []policy.Need{policy.Purchase}
 	parked := []policy.Work{order(policy.High, "packer"), order(policy.Low, "wave"), order(policy.High, "packer")}
+	parked[1].Since = epoch
 	require.Empty(t, a.Release(parked, 10, 10, epoch), "no trial before the backoff ends")
 	require.False(t, a.Standing(epoch).Trial)
 
@@ -120,7 +120,7 @@ func TestTheTrialIsABulkOrderWithoutAnAlternative(t *testing.T) {
 
 	a.InFlight--
 	a.Observe(policy.Sold, 1, now)
-	require.Equal(t, 0, a.Release(slices.Delete(parked, 1, 2), 10, 10, now)[0].Index)
+	require.Equal(t, policy.High, parked[a.Release(parked, 10, 10, now)[0].Index].Class, "priorities apply again")
 }
 
 func TestProbesThatFailAtRandomStayWithinTheBudget(t *testing.T) {

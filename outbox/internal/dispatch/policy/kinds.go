@@ -61,7 +61,7 @@ func (a *Account) ObserveOrder(id OrderID, t Traits, v Verdict, now time.Time) {
 		a.Observe(v, 1, now)
 	case isAside:
 		a.Aside.LastFailure, a.Aside.LeftInDoubt = now, a.Aside.LeftInDoubt || v != Failed
-		if a.Failures == 0 {
+		if !slices.ContainsFunc(a.failedInOutage(), func(o failedOrder) bool { return !a.SetsAside(o.Traits) }) {
 			a.drain(1) // The earlier doubts were due to this kind as well.
 		}
 	default:
@@ -89,6 +89,15 @@ func (a *Account) observeFailedOrder(o failedOrder, v Verdict, now time.Time) {
 }
 
 func (a *Account) failedSinceSale() []failedOrder { return lastOf(a.Failed, a.Failures) }
+
+// failedInOutage also includes the orders that failed before a sale which did not end the outage.
+func (a *Account) failedInOutage() []failedOrder {
+	first := slices.IndexFunc(a.Failed, func(o failedOrder) bool { return !o.At.Before(a.FirstFailure) })
+	if first < 0 {
+		return a.failedSinceSale()
+	}
+	return lastOf(a.Failed, max(a.Failures, len(a.Failed)-first))
+}
 
 // Disprove records that a sold order's traits do not cause failures.
 func (a *Account) Disprove(sold Traits) {

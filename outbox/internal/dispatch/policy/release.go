@@ -36,7 +36,7 @@ func (a *Account) Room(need Need, limit int, now time.Time) int {
 	if !need.Buys() || a.Unmetered(need, now) {
 		return limit
 	}
-	return min(limit, max(1, a.window(now)-a.InFlight)) // A trial needs no room in the window.
+	return min(limit, max(1, a.windowFor(need, now)-a.InFlight)) // A trial needs no room in the window.
 }
 
 // Release grants as much parked work as the budgets allow, up to limit, in the order of service: by
@@ -120,8 +120,9 @@ func (a *Account) nextLane(lanes []*lane, now time.Time) *lane {
 	if later := slices.DeleteFunc(slices.Clone(ready), func(l *lane) bool { return l.head().Caller <= t.LastCaller[class] }); len(later) > 0 {
 		ready = later
 	}
+	inTurn := func(l *lane) int64 { return penalty(!a.ChoosesTrial(l.head().Need, now)) } // A trial is usually the newest.
 	next := slices.MinFunc(ready, func(x, y *lane) int {
-		return cmp.Or(cmp.Compare(x.head().Caller, y.head().Caller), x.head().Since.Compare(y.head().Since))
+		return cmp.Or(cmp.Compare(x.head().Caller, y.head().Caller), cmp.Compare(inTurn(x), inTurn(y)), x.head().Since.Compare(y.head().Since))
 	})
 	t.LastCaller[class] = next.head().Caller
 	return next

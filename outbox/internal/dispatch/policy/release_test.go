@@ -168,7 +168,7 @@ func drawAccount(t *rapid.T) policy.Account {
 	return a
 }
 
-// The dispatcher reads only as much of each queue as Room asks for.
+// The dispatcher reads only as much of each queue as Room asks for, unless it must choose a trial.
 func TestRoomIsEnoughToDecide(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {
@@ -182,7 +182,7 @@ func TestRoomIsEnoughToDecide(t *testing.T) {
 		counts := map[[2]int]int{}
 		for _, w := range parked {
 			queue := [2]int{int(w.Need), int(w.Class)}
-			if counts[queue]++; counts[queue] <= a.Room(w.Need, limit, epoch)+1 {
+			if counts[queue]++; counts[queue] <= a.Room(w.Need, limit, epoch)+1 || a.ChoosesTrial(w.Need, epoch) {
 				read = append(read, w)
 			}
 		}

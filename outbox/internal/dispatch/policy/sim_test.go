@@ -67,6 +67,7 @@ type sim struct {
 
 	parked, grants []*job
 	rounds         int
+	responses      policy.OrderID
 
 	// When requests reached the carrier, and the slots of quotes.
 	requests, quotes []time.Duration
@@ -132,7 +133,7 @@ func (s *sim) run(d time.Duration) {
 // submit starts new work or parks it.
 func (s *sim) submit(j job) *job {
 	j.Since, j.arrived, j.granted = s.now(), s.elapsed, false
-	if s.Check(j.Need, s.now()) == "" {
+	if j.Need = s.Classify(j.Work); s.Facing(j.Traits, s.now()).Check(j.Need, s.now()) == "" {
 		s.start(&j, s.Take(j.Work, s.now()))
 		return &j
 	}
@@ -173,6 +174,9 @@ func (s *sim) wake() {
 func (s *sim) round() {
 	offered := make([]policy.Work, len(s.parked))
 	for i, j := range s.parked {
+		if j.Need = s.Classify(j.Work); !slices.Contains(s.Waiting, j.Need) {
+			s.Waiting = append(s.Waiting, j.Need)
+		}
 		offered[i] = j.Work
 	}
 	for _, r := range s.Release(offered, roundLimit, roundLimit, s.now()) {
@@ -232,11 +236,14 @@ func (s *sim) finish(j *job, g policy.Grant) {
 		}
 	}
 	if verdict == policy.Sold {
+		s.Disprove(j.Traits)
+		s.FindKinds(epoch.Add(j.slot), s.now())
 		s.Spent += s.price
 		s.LearnPrice(j.PriceClass, s.price, s.now())
 		s.Fault, s.ThrottledSince = "", time.Time{}
 	}
-	s.Observe(verdict, 1, s.now())
+	s.responses++
+	s.ObserveOrder(s.responses, j.Traits, verdict, s.now())
 	if !g.Unmetered {
 		s.Finish(verdict, s.now())
 	}

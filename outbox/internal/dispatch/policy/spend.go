@@ -14,8 +14,8 @@ const (
 	// unpricedFactor is how many times the highest known price a purchase of unknown price reserves.
 	unpricedFactor = 20
 
-	// unpricedShare is the part of the limit that a call in doubt or an unpriced label counts for if no price was ever seen.
-	unpricedShare = 10
+	// UnpricedShare is the part of the limit that a call in doubt or an unpriced label counts for if no price was ever seen.
+	UnpricedShare = 10
 )
 
 // reservation prices a purchase at its quote or its estimate. Without either it reserves far more than
@@ -26,7 +26,7 @@ func (a *Account) reservation(w Work) *Reservation {
 		return &Reservation{InFlight: price, InDoubt: price}
 	}
 	highest := a.highestPrice()
-	guess := cmp.Or(highest, a.SpendLimit/unpricedShare)
+	guess := cmp.Or(highest, a.SpendLimit/UnpricedShare)
 	if known { // Such labels have had no price so far, and may never have one.
 		return &Reservation{InFlight: guess, InDoubt: guess}
 	}

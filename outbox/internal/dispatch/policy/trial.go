@@ -17,7 +17,7 @@ func (a *Account) ChoosesTrial(need Need, now time.Time) bool {
 // chooseTrial returns the position of the parked purchase that is the best trial now, or -1.
 func (a *Account) chooseTrial(parked []Work, now time.Time) int {
 	random := rand.New(rand.NewPCG(uint64(now.UnixNano()), 0)) //nolint:gosec // It only varies the choice.
-	chosen, common := -1, commonTraits(a.failedSinceSale())
+	chosen, common := -1, commonTraits(a.failedInOutage())
 	var best []int64
 	for i, w := range parked {
 		if !a.ChoosesTrial(w.Need, now) || a.Obstacle(w.Need, now) != "" {
@@ -90,13 +90,13 @@ func (a *Account) startTrial(w Work, now time.Time) {
 // Untested reports whether the account is down, but only for orders that share a trait which this one lacks. If such an order
 // fails too, the trait is no longer shared, so a complete outage has few of them.
 func (a *Account) Untested(t Traits, now time.Time) bool {
-	return a.Tripped(now) && !t.matches(commonTraits(a.failedSinceSale())) && !a.SetsAside(t)
+	return a.Tripped(now) && len(a.failedInOutage()) >= several && !t.matches(commonTraits(a.failedInOutage())) && !a.SetsAside(t)
 }
 
-// Facing returns the account as an arriving order sees it, which must not be modified. An untested order has a short backoff,
+// Facing returns the account as an arriving order sees it, which must not be modified. An untested order skips the backoff,
 // and goes before the parked ones.
 func (a *Account) Facing(t Traits, now time.Time) *Account {
-	if !a.Untested(t, now) || now.Sub(a.LastFailure) < 2*shortBackoff {
+	if !a.Untested(t, now) || now.Sub(a.FirstFailure) < 2*shortBackoff { // Until then, trials are frequent anyway.
 		return a
 	}
 	seen := *a
@@ -113,7 +113,7 @@ func (a *Account) StandingFor(t Traits, now time.Time) Standing {
 		for class := range Class(classes) {
 			s.Avoid[class] = a.Aside.after(a.optionalBackoff(a.Aside.Outage, class), now).After(now)
 		}
-	case slices.ContainsFunc(a.Waiting, Need.Buys): // The parked orders would otherwise take every trial.
+	case !a.risksReview(), slices.ContainsFunc(a.Waiting, Need.Buys): // Parked orders would otherwise take every trial.
 		s = a.Facing(t, now).Standing(now)
 	}
 	return s

@@ -31,6 +31,14 @@ type Window struct {
 	Earned float64 `json:"earned,omitzero"`
 }
 
+// windowFor keeps one place free of the failing kinds, whose trials may hang.
+func (a *Account) windowFor(need Need, now time.Time) int {
+	if len(a.Aside.Kinds) > 0 && need.buysInTurn() {
+		return a.window(now) + 1
+	}
+	return a.window(now)
+}
+
 // window is the number of purchases that may be in flight.
 func (a *Account) window(now time.Time) int {
 	switch limit := InitialWindow + a.trust(now); {
