@@ -8,7 +8,6 @@ import (
 	"net/http/httptest"
 	"regexp"
 	"strconv"
-	"strings"
 	"sync"
 
 	"waybill/carrier/sim/simserver"
@@ -24,8 +23,9 @@ const (
 )
 
 var (
-	recipientName = regexp.MustCompile(`Customer (\d+)`)
-	shipmentID    = regexp.MustCompile(`shp_\w+|se-\d{2,}`)
+	recipientName  = regexp.MustCompile(`Customer (\d+)`)
+	unratedMessage = regexp.MustCompile(`Unable to complete the request\.|No shipping solutions[\w ]+`)
+	shipmentID     = regexp.MustCompile(`shp_\w+|se-\d{2,}`)
 )
 
 // subset makes the simulator fail for some orders. It knows an order by its recipient's name, or by the shipment made for it.
@@ -76,7 +76,7 @@ func (s *subset) serve(sim *simserver.Server, w http.ResponseWriter, r *http.Req
 		}
 	}
 	if f == internalError {
-		body = strings.ReplaceAll(body, "Unable to complete the request.", "Internal server error, try again later.")
+		body = unratedMessage.ReplaceAllString(body, "Internal server error, try again later.")
 	}
 	if f == shipperRefused && response.Code != http.StatusOK {
 		body = `{"response": {"errors": [{"code": "120121", "message": "The Shipper's shipper number cannot be used for the shipment."}]}}`

@@ -101,6 +101,9 @@ func (a *Account) Facing(t Traits, now time.Time) *Account {
 	}
 	seen := *a
 	seen.SkipBackoff, seen.Waiting = true, nil
+	if a.InFlight == 0 && a.TrialAt.Sub(a.LastFailure) <= TrialEvery { // The latest trial has failed.
+		seen.TrialAt = time.Time{}
+	}
 	return &seen
 }
 
@@ -113,6 +116,7 @@ func (a *Account) StandingFor(t Traits, now time.Time) Standing {
 		for class := range Class(classes) {
 			s.Avoid[class] = a.Aside.after(a.optionalBackoff(a.Aside.Outage, class), now).After(now)
 		}
+	case a.ProbeFailed: // The order would wait for a quote or a purchase that is likely to fail.
 	case !a.risksReview(), slices.ContainsFunc(a.Waiting, Need.Buys): // Parked orders would otherwise take every trial.
 		s = a.Facing(t, now).Standing(now)
 	}
