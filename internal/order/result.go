@@ -43,7 +43,7 @@ func (r Result) Err() error {
 			detail = fmt.Sprintf(
 				"The order is waiting because the carrier account's state is %s. Retry with the same key, or cancel the order.", r.Hold)
 		} else if r.Waiting.Reason != "" {
-			detail = fmt.Sprintf("The order is waiting with the reason %s. Retry with the same key, or cancel the order.", r.Waiting.Reason)
+			detail = fmt.Sprintf("The order is waiting (reason: %s). Retry with the same key, or cancel the order.", r.Waiting.Reason)
 		}
 		refused = problem.Refuse(problem.RequestInProgress, detail).After(RetryInProgress)
 		refused.Document.Reason = string(r.Hold)

@@ -64,7 +64,7 @@ func drawScenario(seed uint64, rng *rand.Rand) scenario {
 	s := scenario{
 		account: pick(rng, [][]account{keyedAccounts, lookupAccounts, blindAccounts}[seed%3]...),
 		scope:   []scope{oneOrder, oneService, oneDestination, randomShare, allOrders}[seed%5],
-		length:  pick[time.Duration](rng, 2, 6, 9, 20) * time.Minute,
+		length:  time.Duration(pick(rng, 2, 6, 9, 20)) * time.Minute,
 		sold:    rng.IntN(2), ahead: pick(rng, 3, 8, 30), alternative: rng.IntN(3) == 0,
 	}
 	s.silence, s.gap = pick(rng, time.Second, s.length/2), s.length/6

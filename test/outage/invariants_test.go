@@ -84,6 +84,10 @@ func (h *history) checkOthers(t *testing.T, others []outcome) {
 func (h *history) checkAffected(t *testing.T, affected []outcome) {
 	unclear := h.failure == unexplained && h.scope != allOrders || h.failure == shipperRefused
 	sells := h.scope != randomShare && h.silence+h.gap <= 40*time.Second
+	resume := 15*time.Minute + aboutAMinute
+	if h.account == atSim || h.account == keyedConnector { // Their trials cost nothing but time.
+		resume = aboutAMinute + h.w.gateway.timeout
+	}
 	for _, o := range affected {
 		switch {
 		case unclear && sells && o.Carrier != spare.name && h.repaired.Sub(o.Created) > aboutAMinute:
@@ -96,7 +100,7 @@ func (h *history) checkAffected(t *testing.T, affected []outcome) {
 			require.LessOrEqual(t, h.w.gateway.subset.Load().purchases[o.Order], 3, "the calls of order %d", o.Order)
 		}
 		if o.State == outbox.Purchased {
-			require.LessOrEqual(t, o.Ended.Sub(h.repaired), 15*time.Minute+aboutAMinute, "the wait of order %d after the repair", o.Order)
+			require.LessOrEqual(t, o.Ended.Sub(h.repaired), resume, "the wait of order %d after the repair", o.Order)
 		}
 	}
 }

@@ -60,7 +60,7 @@ var (
 		`(not|\w+n t) (an? |be |currently )?(valid|found|exist|match|meet|qualify|allow(ed)?|permitted|support(ed)?|eligible)`,
 		`not (provided|specified|served|serviced|deliverable|recogni[sz]ed)|(over|above|below) the (\w+ )?(limit|maximum|minimum)`,
 		`only (be )?(valid|allowed|available|used|support(s|ed))`,
-		`(can ?not|can t|may not) (weigh|contain|have|include|be (more|less|greater|longer|used|requested|null|zero))`)
+		`(can ?not|can t|may not) (weigh|deliver to|ship to|contain|have|include|be (more|less|greater|longer|used|requested|null|zero))`)
 
 	// notOrderPattern matches subjects outside the order that have fields of the same names, such as a billing address.
 	notOrderPattern = anyOf(`account|billing|payment|payer|permit|roles?|subscription|enrolled|configured|token|session|ip address|email (us|support)`,

@@ -265,7 +265,7 @@ var waits = map[string]string{ //nolint:gosec // G101: bad_credentials is a reas
 	"out_of_funds":    "The account is out of funds. Add funds at the carrier.",
 	"bad_credentials": "The carrier refuses the account. Run waybill carriers check to see its reason.",
 	"throttled":       "The carrier has asked Waybill to slow down.",
-	"carrier_down":    "The carrier is down. The order continues when a trial purchase succeeds. The overview shows the next trial.",
+	"carrier_down":    "The carrier is down, at least for orders like this one. The order continues when a trial purchase succeeds.",
 	"request_limit":   "The account's requests per minute are all in use.",
 	"purchase_rate":   "The account's purchases per second are all in use.",
 	"concurrency":     "Waybill is waiting for the carrier to respond to earlier purchases.",

@@ -170,8 +170,8 @@ func TestTheWaitEndsBeforeTheDeadline(t *testing.T) {
 }
 
 // createLater starts a call that waits, and returns once it does.
-func (r *rig) createLater(id string) func() (*waybillv1.CreateLabelResponse, error) {
-	req, done := r.request(id), make(chan error, 1)
+func (r *rig) createLater() func() (*waybillv1.CreateLabelResponse, error) {
+	req, done := r.request("1"), make(chan error, 1)
 	req.ReturnImmediately = false
 	var res *waybillv1.CreateLabelResponse
 	go func() {
@@ -189,7 +189,7 @@ func (r *rig) createLater(id string) func() (*waybillv1.CreateLabelResponse, err
 func TestAWaitingCallGetsItsIntentWhenTheProcessStops(t *testing.T) {
 	t.Parallel()
 	r := setup(t)
-	result := r.createLater("1")
+	result := r.createLater()
 	r.stop()
 	res, err := result()
 	require.NoError(t, err)
@@ -201,7 +201,7 @@ func TestAWaitingCallGetsItsIntentWhenTheProcessStops(t *testing.T) {
 func TestAWaitingCallLearnsOfItsCancellation(t *testing.T) {
 	t.Parallel()
 	r := setup(t)
-	result := r.createLater("1")
+	result := r.createLater()
 	found, err := r.GetIntent(r.ctx(), &waybillv1.GetIntentRequest{Key: &waybillv1.GetIntentRequest_RequestId{RequestId: "label:1"}})
 	require.NoError(t, err)
 	cancelled, err := r.CancelIntent(r.ctx(), &waybillv1.CancelIntentRequest{IntentId: found.GetIntent().GetIntentId()})
@@ -285,7 +285,7 @@ func TestAPendingIntentNamesItsPausedAccount(t *testing.T) {
 	t.Parallel()
 	r := setup(t)
 	require.NoError(t, r.core.Orders.Outbox.Accounts().Pause(t.Context(), "sim", "ada", "a test"))
-	result := r.createLater("1")
+	result := r.createLater()
 	r.stop()
 	res, err := result()
 	require.NoError(t, err)
@@ -295,7 +295,7 @@ func TestAPendingIntentNamesItsPausedAccount(t *testing.T) {
 func TestAPendingIntentHasTheCarriersLastMessage(t *testing.T) {
 	t.Parallel()
 	r := setup(t)
-	result := r.createLater("1")
+	result := r.createLater()
 	_, err := r.db.Exec(t.Context(), `
 		UPDATE label_intents SET calls = 1, first_called_at = now();
 		INSERT INTO carrier_calls (intent_id, kind, outcome, reason, carrier_code, carrier_message)

@@ -70,7 +70,7 @@ func OrderedAt(intentID uuid.UUID, createdAt time.Time) time.Time {
 var Parked = river.JobSnooze(time.Second) //nolint:errname // It is a result, not a failure.
 
 // job returns the River job of a ticket that is released or woken. An empty queue means the default.
-func (t Ticket) job(account, queue string, permit bool) river.InsertManyParams {
+func (t *Ticket) job(account, queue string, permit bool) river.InsertManyParams {
 	args := jobs.Resume(t.Kind, t.ID, account, jobs.Resumed{Retries: t.Retries, Permit: permit})
 	opts := &river.InsertOpts{}
 	if _, purchase := args.(jobs.BuyLabel); purchase {

@@ -64,9 +64,8 @@ type Memory struct {
 	Probes
 	Window
 
-	// No trial purchase goes before TrialAt. The next goes to an order that has failed before if TrialRetries is set.
-	TrialAt      time.Time `json:"trial_at"`
-	TrialRetries bool      `json:"trial_retries"`
+	// No trial purchase goes before TrialAt.
+	TrialAt time.Time `json:"trial_at"`
 
 	// The latest slots of a purchase and of a quote.
 	LastPurchase time.Time `json:"last_purchase"`
@@ -245,9 +244,8 @@ type Standing struct {
 func (a *Account) Standing(now time.Time) Standing {
 	s := Standing{Reason: a.TrialsOnly(Purchase, now), Silent: a.throttledLong(now) && now.Before(a.ThrottledUntil)}
 	if a.Tripped(now) {
-		parkedGoFirst := a.LeftInDoubt && slices.Contains(a.Waiting, Purchase)
 		for class := range Class(classes) {
-			s.Avoid[class] = parkedGoFirst || a.trialAt(a.optionalBackoff(a.Outage, class), now).After(now)
+			s.Avoid[class] = a.trialAt(a.optionalBackoff(a.Outage, class), now).After(now)
 		}
 		s.Silent = s.Silent || a.trialAt(a.backoff(a.Outage, Purchase), now).After(now) || a.ProbeFailed && s.Avoid[Normal]
 	}

@@ -51,7 +51,7 @@ func (a *Account) optionalBackoff(o Outage, class Class) time.Duration {
 	switch {
 	case !o.LeftInDoubt:
 		return TrialEvery
-	case class == High, a.ProbeFailed:
+	case class == High:
 		return most
 	default:
 		return o.share(3, least, most)

@@ -70,6 +70,7 @@ func TestTransitions(t *testing.T) {
 		{healthy, "ten failures around a sale", healthy, 0, all(responses(9, policy.Failed), responses(1, policy.Sold)), responses(1, policy.Failed)},
 		{healthy, "two orders fail for a minute", healthy, 0, trial(0, policy.Failed), trial(minute, policy.Failed)},
 		{healthy, "three orders fail for a minute", down, 5 * second, responses(2, policy.Failed), trial(minute, policy.Failed)},
+		{healthy, "four orders in doubt follow an earlier one", down, 5 * second, all(trial(0, policy.NeedsReview), after(10*minute)), responses(4, policy.NeedsReview)},
 		{healthy, "thirty refusals", healthy, 0, all(), responses(30, policy.Refused)},
 		{healthy, "three unclear refusals", recovering, 0, all(), unclear},
 		{healthy, "ten unknown outcomes", down, 5 * second, keyed, losing},

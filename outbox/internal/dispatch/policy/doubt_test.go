@@ -113,7 +113,7 @@ func TestTheTrialIsTheNewestOrderWithoutAnAlternative(t *testing.T) {
 	require.Empty(t, a.Release(parked, 10, 10, epoch), "no trial before the backoff ends")
 	require.False(t, a.Standing(epoch).Trial)
 
-	require.True(t, a.Standing(now).Avoid[policy.Normal], "an order with an alternative stays away")
+	require.True(t, a.Standing(epoch.Add(policy.TrialEvery)).Avoid[policy.Normal], "an order with an alternative waits longer")
 	released := a.Release(parked, 10, 10, now)
 	require.Len(t, released, 1)
 	require.Equal(t, 1, released[0].Index)

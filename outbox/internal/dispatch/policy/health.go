@@ -72,8 +72,7 @@ func (a *Account) Health(now time.Time) Health {
 	case cause != "":
 		return Health{State: Recovering, Cause: cause}
 	case len(a.Aside.Kinds) > 0 && !a.Aside.LastFailure.IsZero():
-		tried := slices.MaxFunc(a.Aside.Kinds, func(x, y kind) int { return x.Tried.Compare(y.Tried) })
-		return Health{State: Recovering, Cause: tried.Pattern.describe() + " fail, while others sell"}
+		return Health{State: Recovering, Cause: "it sells, except for " + a.Aside.describe()}
 	case a.Draining, a.Degraded(now):
 		return Health{State: Recovering, Cause: "purchases have failed recently"}
 	case len(a.Unclear) >= several:
@@ -176,11 +175,13 @@ func (a *Account) raiseFailureRate(n int) {
 func (a *Account) observeFailures(v Verdict, n, first int, now time.Time) {
 	a.expireDoubt(now)
 	switch worked := max(0, now.Sub(a.TrialAt)); {
+	case a.Failures > 0 && v == NeedsReview && !a.Tripped(now) && !a.Draining:
+		a.FirstFailure = now // An unrelated failure of an hour ago must not lengthen the first backoff.
 	case a.Failures > 0 || a.Tripped(now):
 	case a.Draining && worked < maxBackoff: // The outage continues, without the time in which the account has worked.
 		a.FirstFailure, a.TrialAt = a.FirstFailure.Add(worked), now
 	default:
-		a.FirstFailure, a.LeftInDoubt, a.Probes, a.TrialRetries = now, false, Probes{}, false
+		a.FirstFailure, a.LeftInDoubt, a.Probes = now, false, Probes{}
 	}
 	a.Failures, a.LastFailure, a.LeftInDoubt, a.SkipBackoff = a.Failures+first, now, a.LeftInDoubt || v != Failed, false
 	if v == NeedsReview {

@@ -2,6 +2,7 @@ package policy
 
 import (
 	"slices"
+	"strings"
 	"time"
 )
 
@@ -37,6 +38,15 @@ type kind struct {
 	Pattern Traits    `json:"pattern"`
 	Found   time.Time `json:"found"`
 	Tried   time.Time `json:"tried,omitzero"`
+}
+
+func (f *failingKinds) describe() string {
+	var names []string
+	for _, k := range f.Kinds {
+		names = append(names, k.Pattern.describe())
+	}
+	slices.Sort(names)
+	return strings.Join(slices.Compact(names), " and ")
 }
 
 // SetsAside reports whether an order is of a failing kind.

@@ -107,8 +107,9 @@ func (a *Account) nextLane(lanes []*lane, now time.Time) *lane {
 	if len(ready) == 0 {
 		return nil
 	}
-	if a.TrialsOnly(Purchase, now) != "" { // Trials alternate, so that orders which always fail cannot keep an account down.
-		ready = preferPurchases(ready, func(w *Work) bool { return (w.Need != Purchase) == a.TrialRetries })
+	untried := func(l *lane) bool { return l.head().Need == Purchase }
+	if a.TrialsOnly(Purchase, now) != "" && slices.ContainsFunc(ready, untried) { // An order that has failed may cause the fault.
+		ready = slices.DeleteFunc(ready, func(l *lane) bool { return l.head().Need.Buys() && !untried(l) })
 	}
 	t := &a.Turns
 	if a.Obstacle(Purchase, now) != "" {
@@ -126,15 +127,6 @@ func (a *Account) nextLane(lanes []*lane, now time.Time) *lane {
 	})
 	t.LastCaller[class] = next.head().Caller
 	return next
-}
-
-// preferPurchases removes the lanes of all other purchases, if any lane has a preferred one.
-func preferPurchases(ready []*lane, preferred func(*Work) bool) []*lane {
-	due := func(l *lane) bool { return l.head().Need.Buys() && preferred(l.head()) }
-	if !slices.ContainsFunc(ready, due) {
-		return ready
-	}
-	return slices.DeleteFunc(ready, func(l *lane) bool { return l.head().Need.Buys() && !due(l) })
 }
 
 // nextClass returns the most urgent class that is overdue or, failing that, the most urgent of all.

@@ -1,6 +1,8 @@
 package policy
 
 import (
+	"cmp"
+	"fmt"
 	"hash/crc32"
 	"strconv"
 	"strings"
@@ -16,25 +18,23 @@ const (
 	serviceTrait = iota
 	exportTrait
 	countryTrait
-	stateTrait
+	regionTrait
 	postalTrait
 	callerTrait
 
 	traitCount
 )
 
-// TraitsOf returns an order's traits. The state and the postal code are reduced to short digests, so that no address is stored.
+// TraitsOf returns an order's traits. They include no address: the region is the start of the state or else of the postal code,
+// and the whole postal code is reduced to one of 100 values.
 func TraitsOf(caller string, s *carrier.Shipment) Traits {
-	digest := func(text string) string {
-		return strconv.Itoa(int(crc32.ChecksumIEEE([]byte(s.ShipTo.Country+text)) % 1000))
-	}
 	postalCode, _, _ := strings.Cut(s.ShipTo.PostalCode, "-")
 	return Traits{
 		serviceTrait: s.Service,
 		exportTrait:  strconv.FormatBool(s.ShipFrom.Country != s.ShipTo.Country),
 		countryTrait: s.ShipTo.Country,
-		stateTrait:   digest(s.ShipTo.State),
-		postalTrait:  digest(postalCode),
+		regionTrait:  strings.TrimSuffix(fmt.Sprintf("%s-%.2s", s.ShipTo.Country, cmp.Or(s.ShipTo.State, postalCode)), "-"),
+		postalTrait:  strconv.Itoa(int(crc32.ChecksumIEEE([]byte(postalCode)) % 100)),
 		callerTrait:  caller,
 	}
 }
@@ -60,10 +60,8 @@ func (t Traits) describe() string {
 	if t[serviceTrait] != "" {
 		text += " with service " + t[serviceTrait]
 	}
-	if t[countryTrait] != "" && t[stateTrait] != "" && t[exportTrait] != "true" {
-		text += " to one area of " + t[countryTrait]
-	} else if t[countryTrait] != "" {
-		text += " to " + t[countryTrait]
+	if place := cmp.Or(t[regionTrait], t[countryTrait]); place != "" {
+		text += " to " + place
 	}
 	return text
 }

@@ -32,7 +32,7 @@ func (a *Account) chooseTrial(parked []Work, now time.Time) int {
 			penalty(need == LastCall),
 			a.kindTried(w.Traits).UnixMilli(),
 			penalty(w.Traits.matches(common)),
-			penalty((need != Purchase) != a.TrialRetries),
+			penalty(need != Purchase),
 			resemblance,
 			-w.Since.UnixMicro(), // Orders that fail often arrive together, and the oldest have failed.
 		}
@@ -76,13 +76,12 @@ func (a *Account) kindTried(t Traits) (at time.Time) {
 
 // startTrial schedules the next trial, if the work is one.
 func (a *Account) startTrial(w Work, now time.Time) {
-	untried := w.Need&^SetAside == Purchase
 	if a.TrialsOnly(w.Need, now) != "" {
-		a.TrialAt, a.TrialRetries = now.Add(TrialEvery), untried
+		a.TrialAt = now.Add(TrialEvery)
 	}
 	for i, k := range a.Aside.Kinds {
 		if w.Traits.matches(k.Pattern) {
-			a.Aside.Kinds[i].Tried, a.Aside.LastFailure, a.TrialRetries = now, now, untried
+			a.Aside.Kinds[i].Tried, a.Aside.LastFailure = now, now
 		}
 	}
 }
@@ -101,7 +100,7 @@ func (a *Account) Facing(t Traits, now time.Time) *Account {
 	}
 	seen := *a
 	seen.SkipBackoff, seen.Waiting = true, nil
-	if a.InFlight == 0 && a.TrialAt.Sub(a.LastFailure) <= TrialEvery { // The latest trial has failed.
+	if a.InFlight <= 1 && a.Fault == "" && a.TrialAt.Sub(a.LastPurchase) <= TrialEvery { // Only another order's trial has set it.
 		seen.TrialAt = time.Time{}
 	}
 	return &seen
