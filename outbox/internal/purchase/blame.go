@@ -6,6 +6,7 @@ import (
 	"github.com/google/uuid"
 
 	"waybill/carrier"
+	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/intent"
 	"waybill/outbox/internal/machine"
@@ -38,7 +39,7 @@ func (a *Attempt) judge(ctx context.Context, before machine.Progress, res carrie
 }
 
 func traitsOf(c *intent.Claim) policy.Traits {
-	return policy.TraitsOf(c.Lease.Key.Caller, &c.Order.Shipment)
+	return dispatch.TraitsOf(c.Lease.Key.Caller, &c.Order.Shipment)
 }
 
 // weigh gathers evidence about the cause of a failure, if the order's fate depends on it.

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"waybill/internal/platform/columns"
+	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/failover"
 	"waybill/outbox/internal/intent"
@@ -106,5 +107,5 @@ func (a *applicant) traitsAt(c failover.Choice) policy.Traits {
 	if c.Request == string(a.Order.Request) {
 		return a.ticket.Traits
 	}
-	return policy.TraitsOf(a.Key.Caller, readShipment([]byte(c.Request)))
+	return dispatch.TraitsOf(a.Key.Caller, readShipment([]byte(c.Request)))
 }

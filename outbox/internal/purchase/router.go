@@ -67,7 +67,7 @@ func newApplicant(req routeRequest, row *intent.Row, decision *routed) *applican
 // describeShipment tells the ticket what the order asks of its current account.
 func (a *applicant) describeShipment() {
 	ship := readShipment(a.Order.Request)
-	a.ticket.PriceClass, a.ticket.Traits = priceClass(ship), policy.TraitsOf(a.Key.Caller, ship)
+	a.ticket.PriceClass, a.ticket.Traits = priceClass(ship), dispatch.TraitsOf(a.Key.Caller, ship)
 }
 
 func readShipment(request []byte) *carrier.Shipment {

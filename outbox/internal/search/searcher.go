@@ -12,6 +12,7 @@ import (
 	"waybill/carrier"
 	"waybill/internal/platform/fault"
 	"waybill/internal/platform/tracing"
+	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/labeljob"
@@ -75,7 +76,7 @@ func (w *Searcher) Work(ctx context.Context, job *river.Job[jobs.SearchLabel]) e
 		logger.Info("search", zap.String("carrier", before.carrier),
 			zap.String("state", string(concl.State)), zap.String("reason", string(concl.Reason)), zap.Error(result.err))
 		_ = json.Unmarshal(before.request, &result.ship) // An erased order has no traits.
-		w.report(ctx, logger, before.carrier, policy.TraitsOf(before.caller, &result.ship), concl.Conclusion)
+		w.report(ctx, logger, before.carrier, dispatch.TraitsOf(before.caller, &result.ship), concl.Conclusion)
 	}
 	return nil
 }

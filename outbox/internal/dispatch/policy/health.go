@@ -175,7 +175,7 @@ func (a *Account) raiseFailureRate(n int) {
 func (a *Account) observeFailures(v Verdict, n, first int, now time.Time) {
 	a.expireDoubt(now)
 	switch worked := max(0, now.Sub(a.TrialAt)); {
-	case a.Failures > 0 && v == NeedsReview && !a.Tripped(now) && !a.Draining:
+	case a.Failures > 0 && v == NeedsReview && !a.Tripped(now) && !a.Draining && now.Sub(a.LastFailure) > time.Minute:
 		a.FirstFailure = now // An unrelated failure of an hour ago must not lengthen the first backoff.
 	case a.Failures > 0 || a.Tripped(now):
 	case a.Draining && worked < maxBackoff: // The outage continues, without the time in which the account has worked.

@@ -9,15 +9,13 @@ import (
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"waybill/carrier"
 	"waybill/outbox/internal/dispatch/policy"
 )
 
 // shipment returns an order for a service, to a random place. The service is also its price class.
 func (s *sim) shipment(service string) policy.Work {
 	w := order(policy.Normal, callers[s.random.IntN(2)])
-	to := carrier.Address{State: fmt.Sprint(s.random.IntN(6)), PostalCode: fmt.Sprint(s.random.IntN(100))}
-	w.PriceClass, w.Traits = service, policy.TraitsOf(w.Caller, &carrier.Shipment{Service: service, ShipTo: to})
+	w.PriceClass, w.Traits = service, policy.Traits{service, "false", "US", fmt.Sprint(s.random.IntN(6)), fmt.Sprint(s.random.IntN(100)), w.Caller}
 	return w
 }
 

@@ -1,43 +1,21 @@
 package policy
 
-import (
-	"cmp"
-	"fmt"
-	"hash/crc32"
-	"strconv"
-	"strings"
-
-	"waybill/carrier"
-)
+import "cmp"
 
 // Traits are the properties by which a carrier may fail for some orders only. As a pattern, an empty trait matches any value.
 type Traits [traitCount]string
 
 // The positions in [Traits]. They are stored.
 const (
-	serviceTrait = iota
-	exportTrait
-	countryTrait
-	regionTrait
-	postalTrait
-	callerTrait
+	ServiceTrait = iota
+	ExportTrait
+	CountryTrait
+	RegionTrait
+	PostalTrait
+	CallerTrait
 
 	traitCount
 )
-
-// TraitsOf returns an order's traits. They include no address: the region is the start of the state or else of the postal code,
-// and the whole postal code is reduced to one of 100 values.
-func TraitsOf(caller string, s *carrier.Shipment) Traits {
-	postalCode, _, _ := strings.Cut(s.ShipTo.PostalCode, "-")
-	return Traits{
-		serviceTrait: s.Service,
-		exportTrait:  strconv.FormatBool(s.ShipFrom.Country != s.ShipTo.Country),
-		countryTrait: s.ShipTo.Country,
-		regionTrait:  strings.TrimSuffix(fmt.Sprintf("%s-%.2s", s.ShipTo.Country, cmp.Or(s.ShipTo.State, postalCode)), "-"),
-		postalTrait:  strconv.Itoa(int(crc32.ChecksumIEEE([]byte(postalCode)) % 100)),
-		callerTrait:  caller,
-	}
-}
 
 // shared returns the traits that both have.
 func (t Traits) shared(other Traits) Traits {
@@ -54,13 +32,13 @@ func (t Traits) matches(pattern Traits) bool { return t.shared(pattern) == patte
 // describe words a pattern for operators.
 func (t Traits) describe() string {
 	text := "orders"
-	if t[exportTrait] == "true" {
+	if t[ExportTrait] == "true" {
 		text = "exports"
 	}
-	if t[serviceTrait] != "" {
-		text += " with service " + t[serviceTrait]
+	if t[ServiceTrait] != "" {
+		text += " with service " + t[ServiceTrait]
 	}
-	if place := cmp.Or(t[regionTrait], t[countryTrait]); place != "" {
+	if place := cmp.Or(t[RegionTrait], t[CountryTrait]); place != "" {
 		text += " to " + place
 	}
 	return text
