@@ -149,10 +149,9 @@ func (a *Account) FindKinds(began, now time.Time) {
 
 func (a *Account) setAside(pattern Traits, now time.Time) {
 	if len(a.Aside.Kinds) == 0 {
-		a.Aside.Outage = a.Outage
+		// The first trial goes at once, because the sale may have been the end of a complete outage.
+		a.Aside.Outage = Outage{FirstFailure: a.FirstFailure, LeftInDoubt: a.LeftInDoubt}
 	}
-	// The first trial goes at once, because the sale may have been the end of a complete outage.
-	a.Aside.LastFailure = time.Time{}
 	a.Aside.Kinds = lastOf(append(a.Aside.Kinds, kind{Pattern: pattern, Found: now}), maxRemembered)
 }
 

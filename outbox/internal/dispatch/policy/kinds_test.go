@@ -67,13 +67,15 @@ func TestLimitsHoldWhileAServiceFails(t *testing.T) {
 	})
 }
 
-// Orders that fail at random share traits by chance, which must not become a way around the doubt budget.
+// Orders that fail at random share traits by chance, which must not become a way around the doubt budget. Each chance
+// kind costs a trial, so the limits apply to the average hour.
 func TestVariedOrdersStayWithinTheDoubtBudget(t *testing.T) {
 	t.Parallel()
-	for share, limit := range map[float64]int{0.3: 30, 0.7: 30, 1: 25} {
-		for seed := range uint64(8) {
+	for share, limit := range map[float64]int{0.3: 27, 0.7: 29, 1: 22} {
+		const hours = 12
+		var reviews int
+		for seed := range uint64(hours) {
 			s := &sim{random: rand.New(rand.NewPCG(seed, 0)), latency: time.Second}
-			var reviews int
 			s.verdict = func(*job) policy.Verdict {
 				if s.random.Float64() < share {
 					reviews++
@@ -83,7 +85,7 @@ func TestVariedOrdersStayWithinTheDoubtBudget(t *testing.T) {
 			}
 			s.every(5*time.Second, func() { s.batch(1, s.shipment([]string{"ground", "ground", "express"}[s.random.IntN(3)])) })
 			s.run(time.Hour)
-			require.LessOrEqual(t, reviews, limit, "share %v, seed %d", share, seed)
 		}
+		require.LessOrEqual(t, reviews, limit*hours, "share %v", share)
 	}
 }
