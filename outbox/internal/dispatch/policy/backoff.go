@@ -35,7 +35,7 @@ func (a *Account) backoff(o Outage, need Need) time.Duration {
 		return min(10*a.QuietPeriod, lastCallBackoff)
 	case need == LastCall:
 		return lastCallBackoff
-	case a.risksReview(), need == Retry && a.QuietPeriod > 0:
+	case a.risksReview(), o.CostsOrders, need == Retry && a.QuietPeriod > 0:
 		return o.share(0.9, TrialEvery, maxBackoff)
 	default:
 		return o.share(0.1, TrialEvery, shortBackoff)
@@ -45,7 +45,7 @@ func (a *Account) backoff(o Outage, need Need) time.Duration {
 // optionalBackoff applies to an order that has a working alternative. At a blind account, it allows four trials in the first hour.
 func (a *Account) optionalBackoff(o Outage, class Class) time.Duration {
 	least, most := TrialEvery, 2*time.Minute
-	if a.risksReview() {
+	if a.risksReview() || o.CostsOrders {
 		least, most = 30*time.Second, rareBackoff
 	}
 	switch {

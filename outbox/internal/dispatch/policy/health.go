@@ -41,6 +41,9 @@ type Outage struct {
 	FirstFailure time.Time `json:"down_at"`
 	LastFailure  time.Time `json:"doubt_at,omitzero"`
 	LeftInDoubt  bool      `json:"left_in_doubt"`
+
+	// CostsOrders is set for failing kinds whose trials may need review. Their failures add no Doubt that would show this.
+	CostsOrders bool `json:"costs_orders,omitzero"`
 }
 
 // Breaker is the evidence from which [Account.Health] derives the state. The previous release shares its JSON names.

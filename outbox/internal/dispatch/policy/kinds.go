@@ -71,6 +71,7 @@ func (a *Account) ObserveOrder(id OrderID, t Traits, v Verdict, now time.Time) {
 		a.Observe(v, 1, now)
 	case isAside:
 		a.Aside.LastFailure, a.Aside.LeftInDoubt = now, a.Aside.LeftInDoubt || v != Failed
+		a.Aside.CostsOrders = a.Aside.CostsOrders || v == NeedsReview
 		if !slices.ContainsFunc(a.failedInOutage(), func(o failedOrder) bool { return !a.SetsAside(o.Traits) }) {
 			a.drain(1) // The earlier doubts were due to this kind as well.
 		}

@@ -67,6 +67,25 @@ func TestLimitsHoldWhileAServiceFails(t *testing.T) {
 	})
 }
 
+// A failure can cost its order at a keyed account too, if the carrier charges and then makes no label.
+func TestAFailingServiceStaysWithinTheDoubtBudget(t *testing.T) {
+	t.Parallel()
+	for _, resolves := range []bool{false, true} {
+		s := &sim{Account: policy.Account{Resolves: resolves}, random: rand.New(rand.NewPCG(1, 0)), latency: time.Second}
+		var reviews int
+		s.verdict = func(j *job) policy.Verdict {
+			if j.PriceClass == "ground" {
+				return policy.Sold
+			}
+			reviews++
+			return policy.NeedsReview
+		}
+		s.every(5*time.Second, func() { s.batch(1, s.shipment([]string{"ground", "express"}[s.random.IntN(2)])) })
+		s.run(time.Hour)
+		require.LessOrEqual(t, reviews, 25)
+	}
+}
+
 // Orders that fail at random share traits by chance, which must not become a way around the doubt budget. Each chance
 // kind costs a trial, so the limits apply to the average hour.
 func TestVariedOrdersStayWithinTheDoubtBudget(t *testing.T) {
