@@ -93,9 +93,10 @@ func (a *Account) dueAt(need Need, now time.Time) (at time.Time) {
 		at = a.trialAt(a.backoff(a.Outage, need), now)
 	}
 	if need&SetAside != 0 {
-		at = latest(at, a.Aside.after(a.backoff(a.Aside.Outage, need), now))
+		o := a.asideOutage(need)
+		at = latest(at, o.after(a.backoff(o, need), now))
 		if slices.ContainsFunc(a.Waiting, Need.buysInTurn) { // The failing kinds are served last, but must not starve.
-			at = latest(at, a.Aside.after(time.Minute, now))
+			at = latest(at, o.after(time.Minute, now))
 		}
 	}
 	return at

@@ -31,6 +31,9 @@ type failingKinds struct {
 	// LastFailure is the latest trial or its failure. It is zero if the next trial needs no backoff.
 	Outage
 
+	// LastUntried is the latest trial with an order that had not failed before.
+	LastUntried time.Time `json:"last_untried,omitzero"`
+
 	Kinds []kind `json:"kinds"`
 }
 
@@ -52,6 +55,16 @@ func (f *failingKinds) describe() string {
 // SetsAside reports whether an order is of a failing kind.
 func (a *Account) SetsAside(t Traits) bool {
 	return slices.ContainsFunc(a.Aside.Kinds, func(k kind) bool { return t.matches(k.Pattern) })
+}
+
+// asideOutage returns what the backoff of a failing kind's trial follows. Unless a failure costs a review, an untried order ignores
+// the retries of others. A few bad orders would otherwise take every trial, and no good order could disprove their kind.
+func (a *Account) asideOutage(need Need) Outage {
+	o := a.Aside.Outage
+	if need == Purchase|SetAside && !a.risksReview() && !o.CostsOrders && a.Aside.LastUntried.Before(o.LastFailure) {
+		o.LastFailure = a.Aside.LastUntried
+	}
+	return o
 }
 
 // Classify returns the need under which work is queued now.

@@ -36,6 +36,21 @@ func TestOneOrdersRepeatsChangeNoState(t *testing.T) {
 	}
 }
 
+func TestRetriesOfBadOrdersLeaveATrialForANewOne(t *testing.T) {
+	t.Parallel()
+	a, traits := policy.Account{Resolves: true}, policy.Traits{"express"}
+	for id := range policy.OrderID(3) {
+		a.ObserveOrder(id, traits, policy.Lost, epoch)
+	}
+	a.Observe(policy.Sold, 1, epoch)
+	a.FindKinds(epoch, epoch)
+	for _, need := range []policy.Need{policy.Repeat, policy.Purchase} {
+		a.Take(policy.Work{Need: need | policy.SetAside, Traits: traits}, epoch)
+		s := a.StandingFor(traits, epoch.Add(time.Second))
+		require.Equal(t, need == policy.Repeat, s.Trial && !s.Avoid[policy.Normal])
+	}
+}
+
 func TestLimitsHoldWhileAServiceFails(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

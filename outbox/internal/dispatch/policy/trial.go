@@ -79,6 +79,9 @@ func (a *Account) startTrial(w Work, now time.Time) {
 	if a.TrialsOnly(w.Need, now) != "" {
 		a.TrialAt = now.Add(TrialEvery)
 	}
+	if w.Need == Purchase|SetAside {
+		a.Aside.LastUntried = now
+	}
 	for i, k := range a.Aside.Kinds {
 		if w.Traits.matches(k.Pattern) {
 			a.Aside.Kinds[i].Tried, a.Aside.LastFailure = now, now
@@ -112,8 +115,9 @@ func (a *Account) StandingFor(t Traits, now time.Time) Standing {
 	switch {
 	case a.SetsAside(t) && s.Reason == "":
 		s.Reason, s.Trial = CarrierDown, a.Obstacle(Purchase|SetAside, now) == ""
+		o := a.asideOutage(Purchase | SetAside)
 		for class := range Class(classes) {
-			s.Avoid[class] = a.Aside.after(a.optionalBackoff(a.Aside.Outage, class), now).After(now)
+			s.Avoid[class] = o.after(a.optionalBackoff(o, class), now).After(now)
 		}
 	case a.ProbeFailed: // The order would wait for a quote or a purchase that is likely to fail.
 	case !a.risksReview(), slices.ContainsFunc(a.Waiting, Need.Buys): // Parked orders would otherwise take every trial.
