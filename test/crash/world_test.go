@@ -289,7 +289,6 @@ func (w *world) turn(d time.Duration) {
 			first_called_at = first_called_at - $1::interval, last_call_until = last_call_until - $1::interval`, d.String())
 	batch.Queue(`UPDATE carrier_accounts SET throttled_until = throttled_until - $1::interval`, d.String())
 	batch.Queue(`UPDATE dispatch_permits SET slot_at = slot_at - $1::interval, expires_at = expires_at - $1::interval`, d.String())
-	batch.Queue(testdb.AgeBreakers+` WHERE (memory -> 'failures')::integer > 0`, 4*time.Hour) // This ends any backoff.
 	if w.aroundJob != nil {
 		batch.Queue(`UPDATE dispatch_tickets SET wake_at = wake_at - $1::interval`, d.String())
 	}
@@ -299,6 +298,9 @@ func (w *world) turn(d time.Duration) {
 			lost_since = lost_since - $1::interval, began_at = began_at - $1::interval,
 			ended_at = ended_at - $1::interval`, d.String())
 	w.require().NoError(w.db.SendBatch(ctx, batch).Close())
+	// This ends any backoff. Within the batch, it could deadlock with a session, which locks its account before its permits.
+	w.exec(testdb.AgeBreakers+` WHERE carrier IN (
+		SELECT carrier FROM dispatch_accounts WHERE (memory -> 'failures')::integer > 0 FOR UPDATE SKIP LOCKED)`, 4*time.Hour)
 }
 
 func (w *world) exec(sql string, args ...any) {
