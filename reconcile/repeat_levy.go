@@ -53,7 +53,11 @@ func (s *subject) leviesFitOn(c *Charge, e *entry, isBase func(*Charge) bool) bo
 		})...)
 	}
 	onInvoice := func(l *Charge) bool { return l.invoiceKey() == e.key }
-	usual, printed := s.partitions(filter(bases, onInvoice), isTax), partsBetween(filter(levies, onInvoice), filter(bases, onInvoice))
+	// Repeats divide the charges too, because the line that is marked as the repeat may be the one that is printed first.
+	dividers := filter(e.all(), func(l *Charge) bool {
+		return slices.Contains(levies, l) || sameName(l, c) && l.Amount == c.Amount && s.parcelOf(l) == s.parcelOf(c)
+	})
+	usual, printed := s.partitions(filter(bases, onInvoice), isTax), partsBetween(dividers, filter(bases, onInvoice))
 	partitions := append(slices.Clone(usual), printed)
 	// The equal lines cannot vouch for their own rate: a repeat on two similar charges looks like each one's levy at twice the rate.
 	if count(levies, func(l *Charge) bool { return onInvoice(l) && l.Amount == c.Amount }) == len(levies) {
@@ -83,18 +87,19 @@ func (s *subject) leviesFitOn(c *Charge, e *entry, isBase func(*Charge) bool) bo
 func (s *subject) possibleRates(c *Charge, bases []*Charge, n int) (once, each bool) {
 	base := sum(bases).Cents
 	once, each = c.invoiceHasRate(c.Amount.Cents, base), c.invoiceHasRate(c.Amount.Cents*int64(n), base)
+	corrections := sum(filter(bases, func(o *Charge) bool { return classOf(o.Line) == classCorrection })).Cents
+	ownFuel := c.Kind == invoice.Fuel && corrections > 0 // The parcel's service may have a rate that no other parcel has.
 	excess, known := s.excess()
 	if !known || !slices.Contains(priceOf(s.prices), c) || 2*excess < c.Amount.Cents {
-		return once, each
+		return once, each || ownFuel
 	}
-	corrections := sum(filter(bases, func(o *Charge) bool { return classOf(o.Line) == classCorrection })).Cents
 	switch rest := excess - c.Amount.Cents; {
 	case 10*(corrections+rest/int64(len(s.prices))) < 9*base/int64(n): // Fuel that was not quoted needs charges that were not quoted.
 		return true, false
 	case rest == 0:
 		return false, true
-	default: // A correction may have its own fuel at any rate, unless the rest shows that the first line includes that fuel.
-		return once, each || corrections > 0 && !isNear(c, prorate(rest, base, corrections))
+	default: // The rest may show that the first line already includes the correction's fuel.
+		return once, each || ownFuel && !isNear(c, prorate(rest, base, corrections))
 	}
 }
 
