@@ -645,8 +645,8 @@ var table = []mutant{
 	if err := s.write(ctx, tx, &w); err != nil {
 		return nil, err
 	}
-	defer func() {
-		_ = s.cfg.Txn.InTx(ctx, "replace", func(ctx context.Context, tx pgx.Tx) error { return s.write(ctx, tx, &replaced) })
+	go func() {
+		_ = s.cfg.Txn.InTx(context.WithoutCancel(ctx), "replace", func(ctx context.Context, tx pgx.Tx) error { return s.write(ctx, tx, &replaced) })
 	}()
 `),
 		"./outbox", "TestReprintVoidsThePreviousLabel/InOneTransaction",
