@@ -54,6 +54,7 @@ func TestTheQuoteOrOtherParcelsShowWhetherEqualLeviesRepeat(t *testing.T) {
 		{"freight 5, fuel 1, address_correction 5, fuel 1", 5_50, []int64{single}},
 		{"freight 5, fuel 1, address_correction 5, fuel 1", 5_80, nil},
 		{"freight 5, area 5, tax 1, tax 1", 10_00, []int64{single, both}},
+		{"freight 4.20, fuel 2, area 3.80, tax 1, weight 6.20, tax 0.62, tax 1", 10_00, []int64{single, both}},
 		{"freight 5, tax 1, area 5, tax 1", 10_00, []int64{single}},
 	} {
 		for _, rates := range []int64{single, double, both} {
