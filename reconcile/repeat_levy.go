@@ -67,7 +67,8 @@ func (s *subject) leviesFitOn(c *Charge, e *entry, isBase func(*Charge) bool) bo
 		case !each:
 			partitions = usual
 		}
-	} else if all, base := sum(levies).Cents, sum(bases).Cents; isTax && c.invoiceHasRate(all-c.Amount.Cents, base) {
+	} else if all, base := sum(levies).Cents, sum(bases).Cents; isTax && count(levies, onInvoice) == len(levies) &&
+		c.invoiceHasRate(all-c.Amount.Cents, base) {
 		// With the line, the tax may fit a higher rate by coincidence. Rates within three points cannot be told apart.
 		if !c.invoiceHasRate(all, base) || len(printed) < len(levies) && 100*c.Amount.Cents > 3*base {
 			return false
