@@ -175,9 +175,7 @@ func (s Store) Resume(ctx context.Context, name, actor, reason string) error {
 				WHEN down OR memory ? 'health' AND NOT memory ? 'aside' -- A failing kind's trial must not stop the other orders.
 				THEN '{"failures": `+strconv.Itoa(policy.DownAfter)+`, "health": {"state": "recovering"}}'::jsonb ELSE '{}'
 			END
-		WHERE carrier = $1 AND (down OR memory ? 'health' OR EXISTS (
-			SELECT FROM dispatch_tickets WHERE carrier = $1 AND need = `+strconv.Itoa(int(policy.LastCall))+`
-		))`, `
+		WHERE carrier = $1 AND (down OR memory ? 'health' OR (memory -> 'failures')::integer > 0 AND NOT memory ? 'trial_next')`, `
 		UPDATE carrier_accounts
 		SET paused_by = NULL, paused_at = NULL, pause_reason = '', unreadable_run = 0, throttled_until = NULL, throttled_at = NULL,
 			`+clearFault+`
