@@ -96,7 +96,7 @@ func (s *subject) possibleRates(c *Charge, bases []*Charge, n int) (once, each b
 	corrections := sum(filter(bases, func(o *Charge) bool { return classOf(o.Line) == classCorrection })).Cents
 	ownFuel := c.Kind == invoice.Fuel && corrections > 0 // The parcel's service may have a rate that no other parcel has.
 	excess, known := s.excess()
-	if !known || !slices.Contains(priceOf(s.prices), c) || 2*excess < c.Amount.Cents {
+	if !known || c.Amount.Cents < 0 || !slices.Contains(priceOf(s.prices), c) || 2*excess < c.Amount.Cents {
 		return once, each || ownFuel
 	}
 	switch rest := excess - c.Amount.Cents; {

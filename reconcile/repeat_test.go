@@ -26,6 +26,7 @@ func TestRepeatsOfOneParcel(t *testing.T) {
 
 		// These are no repeats.
 		"freight 10, fuel 2, weight 10, fuel 2":                                     "12.00 12.00; adjustment I1 12.00",
+		"freight 14, fuel -1, fuel -1":                                              "12.00 0.00",
 		"freight 7, freight 5":                                                      "12.00 0.00",
 		"freight 10 | freight 2":                                                    "12.00 0.00",
 		"freight 8, accessorial 2, accessorial 2":                                   "12.00 0.00",
