@@ -262,6 +262,7 @@ func TestSimulatorRefusesIneligibleParcels(t *testing.T) {
 		ordering("usps", "USPS_GROUND_ADVANTAGE", "rigid", perfume, packedIn("CUBIC_SOFT_PACK")),
 		ordering("easypost", "GroundAdvantage", "rigid", cells, packedIn("SoftPack")),
 		ordering("shipengine", "usps_ground_advantage", "rigid", iced(1), packedIn("thick_envelope")),
+		ordering("ups", "01", "rigid", iced(1), packedIn("04")),
 		ordering("ups", "01", "5.5 pounds", icedGrams(2501)),
 		ordering("fedex", "FEDEX_2_DAY", "One Rate", packedIn("FEDEX_ENVELOPE_ONE_RATE"), weighs(11*carrier.Pound)),
 		ordering("fedex", "FEDEX_2_DAY", "rigid", camera, packedIn("FEDEX_PAK")),

@@ -61,7 +61,7 @@ func LacksPostalCode(country, code string) bool {
 	return strings.TrimSpace(code) == "" && slices.Contains([]string{"US", "CA", "GB", "DE", "FR", "AU", "JP"}, country)
 }
 
-// FedExPostalAware lists the countries in which FedEx requires a postal code, whoever sells its label.
+// FedExPostalAware lists the countries in which FedEx requires a postal code, also through a reseller.
 const FedExPostalAware = `AT AU BE BG BR CA CH CL CN CO CY CZ DE DK EC EE ES FI FR GB GR HU ID IN IT JP KR LT LU LV MX MY NL NO PH PL
 	PR PT RO RU SA SE SG SI SK TH TR UA US ZA`
 

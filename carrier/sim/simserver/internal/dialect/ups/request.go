@@ -100,6 +100,8 @@ func (s shipment) commonRules(payment string) []rule {
 		{dryIce > s.Get("Package.0.PackageWeight.Weight").Float(), "10002", "The dry ice outweighs the package."},
 		{dryIce > 5.5 && wire.OneOf(s.text("Service.Code"), "01 02 12 13 14 59"), "10002", "Dry ice by air is limited to 5.5 pounds."},
 		{s.has("Package.0.PackageServiceOptions.HazMatTypeCode") && s.weightG() > wire.MaxGroundOnlyGrams, "10002", "A limited quantity is limited to 30 kg."},
+		{(dryIce > 0 || s.has("Package.0.PackageServiceOptions.HazMatTypeCode")) && wire.OneOf(s.text("Package.0.Packaging.Code"), "01 04"),
+			"10002", "These goods need rigid packaging."},
 		{length < max(width, height) || length > maxLength, "121055", "The length must be the longest side, and within the limit."},
 		{length+2*(width+height) > maxGirth, "121050", "The package exceeds the maximum size."},
 		{value.Get("CurrencyCode").Str == "USD" && value.Get("MonetaryValue").Float() > 50_000, "121025", "The declared value exceeds the maximum."},
