@@ -91,6 +91,8 @@ func Confirm(l string) string {
 }
 
 // ShipDate is SQL for the ship date of a label l with intent i, as YYYY-MM-DD. Manifests group labels by this date.
+// If the stored date had passed when the call arrived, the carrier dated the label at its purchase. An adapter that
+// chooses the date itself stores it as the intent's remote id.
 const ShipDate = `CASE
 	WHEN i.remote_id ~ '^\d{4}-\d\d-\d\d$' THEN i.remote_id
 	ELSE greatest(i.request ->> 'ship_date', local_date(l.bought_at, coalesce(i.request ->> 'time_zone', 'UTC')))

@@ -35,13 +35,8 @@ type Scan struct {
 // TimeZone is SQL for the warehouse's time zone in the order of an intent i.
 const TimeZone = `coalesce(i.request ->> 'time_zone', 'UTC')`
 
-// ShipDate is SQL for the ship date of a label l with intent i, as YYYY-MM-DD. If the stored date had passed
-// when the call arrived, the carrier dated the label at its purchase. An adapter that chooses the date
-// itself stores it as the intent's remote id.
-const ShipDate = `CASE
-	WHEN i.remote_id ~ '^\d{4}-\d\d-\d\d$' THEN i.remote_id
-	ELSE greatest(i.request ->> 'ship_date', local_date(l.bought_at, ` + TimeZone + `))
-END`
+// ShipDate is SQL for the ship date of a label l with intent i.
+const ShipDate = shippable.ShipDate
 
 // CarrierLabelID is SQL for the id of a label l that is sent to its carrier. A sandbox may give many labels one id,
 // which is then stored with a suffix to keep it unique.
