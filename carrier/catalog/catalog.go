@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"waybill/carrier"
+	"waybill/carrier/internal/limits"
 	"waybill/carrier/internal/normalize"
 	"waybill/internal/contract/carrierkind"
 	"waybill/internal/platform/settingsfile"
@@ -204,7 +205,7 @@ func (c *Catalog) checkDefaults() error {
 	}
 	for _, name := range c.Names() {
 		_, _, problems := c.Normalize(name, carrier.Shipment{ShipFrom: *c.DefaultShipFrom}, "", time.Time{})
-		for _, complaint := range problems {
+		for _, complaint := range limits.WithoutTightened(problems) {
 			if member, ok := strings.CutPrefix(complaint.Pointer, "/ship_from/"); ok {
 				return fmt.Errorf("default_ship_from: %s: %s (account %q)", member, complaint.Detail, name)
 			}

@@ -80,6 +80,26 @@ func TestCurrencyIsNotGuessedOutsideTheUS(t *testing.T) {
 	require.ErrorContains(t, err, "currency: is needed")
 }
 
+func TestASenderThatAnEarlierReleaseAcceptedStillLoads(t *testing.T) {
+	t.Parallel()
+	const (
+		fedEx       = `kind: fedex, account: "123456789", options: {client_id: id}`
+		resoldFedEx = `kind: easypost, options: {carrier: FedEx}`
+		resoldUSPS  = `kind: easypost, options: {carrier: USPS}`
+	)
+	load := func(account, country string) error {
+		_, err := Load(write(t, `default_ship_from: {name: Dock, street1: 1 Dock Road, city: Port, phone: "+359 2 123 4567", country: `+country+"}\n"+
+			"carriers: [{secret_env: S, currency: USD, "+account+"}]"), func(string) string { return "secret" })
+		return err
+	}
+	for _, account := range []string{fedEx, resoldFedEx, resoldUSPS} {
+		require.NoError(t, load(account, "BG"), account)
+		require.NoError(t, load(account, "CY"), account)
+		require.ErrorContains(t, load(account, "DE"), "default_ship_from: postal_code: is required", account)
+	}
+	require.NoError(t, load(fedEx, "UA"))
+}
+
 func TestConnectorIsBlindUnlessConfigured(t *testing.T) {
 	t.Parallel()
 	c, err := Load(write(t, `

@@ -27,6 +27,9 @@ func (c *Catalog) Normalize(name string, s carrier.Shipment, orderID string, now
 	s.Service = c.ServiceCode(name, s.Service)
 	clean, changed := account.defaults.Shipment(account.carrier, s, orderID, now)
 	problems := limits.Problems(account.carrier.Check(clean))
+	if s.LookupOnly {
+		problems = limits.WithoutTightened(problems)
+	}
 	for i, p := range problems {
 		if slices.Contains(changed, p.Pointer) && strings.HasSuffix(p.Detail, " characters") && clean.Format == carrier.ZPL && account.carrier.Limits(clean).ASCIIInZPL {
 			problems[i].Detail += " in ASCII, which this ZPL label needs; a letter such as ß becomes two"

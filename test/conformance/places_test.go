@@ -181,6 +181,9 @@ func TestLostOrdersSkipNewerPlaceRules(t *testing.T) {
 	for _, o := range []orderCase{
 		ordering("ups", "11", "/customs", travels(leeds, jersey)),
 		ordering("shipengine", "ups_ground", "/customs", travels(reno, sanJuan)),
+		ordering("shipengine", "usps_priority_mail", "/ship_from/country", travels(leeds, leeds)),
+		ordering("fedex", "INTERNATIONAL_ECONOMY", "/ship_to/postal_code", travels(reno, "UA"), withCustoms),
+		ordering("shipengine", "fedex_ground", "/ship_from/postal_code", travels("CY", reno), withCustoms),
 		ordering("usps", "PRIORITY_MAIL", "/ship_to/city", func(s *carrier.Shipment) { s.ShipTo.City = strings.Repeat("ß", 28) }),
 	} {
 		set := o.start(t)
@@ -189,6 +192,21 @@ func TestLostOrdersSkipNewerPlaceRules(t *testing.T) {
 		o.edits = append(o.edits, func(s *carrier.Shipment) { s.LookupOnly = true })
 		_, problems = o.normalized(set)
 		require.Empty(t, problems)
+	}
+}
+
+// No release bought these orders, so a restore is no reason to accept them.
+func TestLostOrdersKeepOlderPlaceRules(t *testing.T) {
+	t.Parallel()
+	lost := func(s *carrier.Shipment) { s.LookupOnly = true }
+	for _, o := range []orderCase{
+		ordering("ups", "65", "/customs", travels(reno, leeds), lost),
+		ordering("ups", "03", "/customs", travels(reno, sanJuan), lost),
+		ordering("usps", "PRIORITY_MAIL", "/ship_from/country", travels(leeds, leeds), lost),
+		ordering("fedex", "INTERNATIONAL_ECONOMY", "/ship_to/postal_code", travels(reno, "CO"), withCustoms, lost),
+	} {
+		_, problems := o.normalized(o.start(t))
+		require.Contains(t, problems, o.sent)
 	}
 }
 

@@ -45,6 +45,9 @@ func checkAddress(l carrier.AddressLimits, a carrier.Address, areaOnly bool) Pro
 	}
 	p.text("/state", a.State, l.State)
 	if code := strings.TrimSpace(a.PostalCode); code == "" {
+		if slices.Contains(fedExPostalCodeSince2026, a.Country) && slices.Contains(l.PostalCodeIn, a.Country) {
+			p.Add("/postal_code", fedExNeedsPostalCode)
+		}
 		p.Unless(!needsPostalCode(l, a.Country), "/postal_code", "is required")
 	} else if a.Country == "US" {
 		p.Unless(zipPattern.MatchString(code), "/postal_code", "must be a ZIP code such as 02134 or 89501-1234")

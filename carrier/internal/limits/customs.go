@@ -27,17 +27,27 @@ func (p *Problems) customs(l *carrier.Limits, s *carrier.Shipment) {
 	needed := geo.NeedsCustoms(*s, l.Network)
 	switch {
 	case s.Customs == nil && (!needed || l.Customs.Optional):
-	case s.Customs == nil && s.LookupOnly && s.ShipFrom.Country == "GB" && s.ShipTo.Country == "GB":
-	case s.Customs == nil && !l.Offers(carrier.FeatureCustoms):
-		p.Add("/ship_to/country", "is across a customs border, and this carrier takes no customs declaration for the shipment")
 	case s.Customs == nil:
-		p.Add("/customs", "is required: the parcel crosses a customs border, or is military or Pacific territory mail")
+		p.missingDeclaration(l, s)
 	case !l.Offers(carrier.FeatureCustoms):
 		p.offered(l, carrier.FeatureCustoms, true, "/customs")
 	case !needed && s.ShipFrom.Country == "US" && geo.CourierCountry(s.ShipFrom) == geo.CourierCountry(s.ShipTo):
 		p.Add("/customs", "must be omitted for a domestic parcel")
 	default:
 		p.under("/customs", checkDeclaration(l, s))
+	}
+}
+
+func (p *Problems) missingDeclaration(l *carrier.Limits, s *carrier.Shipment) {
+	required := "is required: the parcel crosses a customs border, or is military or Pacific territory mail"
+	notServed := "is across a customs border, and this carrier takes no customs declaration for the shipment"
+	if s.ShipFrom.Country == "GB" && s.ShipTo.Country == "GB" {
+		required, notServed = islandNeedsCustoms, islandNotServed
+	}
+	if l.Offers(carrier.FeatureCustoms) {
+		p.Add("/customs", required)
+	} else {
+		p.Add("/ship_to/country", notServed)
 	}
 }
 

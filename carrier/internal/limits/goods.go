@@ -20,14 +20,11 @@ func (p *Problems) goods(l *carrier.Limits, s *carrier.Shipment, refusal func(go
 		p.oneOf("/alcohol", string(s.Alcohol), alcohol...)
 		p.Unless(s.DangerousGoods == "" && s.DryIce == 0, "/alcohol", alone)
 		p.carried(l, s, carrier.FeatureAlcohol, refusal(string(s.Alcohol)))
-		p.Unless(s.Signature == carrier.SignatureAdult || !mustAskForAdult(l, s), "/alcohol", "needs an adult's signature; set signature to adult")
+		adult := s.Signature == carrier.SignatureAdult
+		p.Unless(adult || s.Alcohol != carrier.AlcoholToConsumer, "/alcohol", "needs an adult's signature; set signature to adult")
+		// FedEx, the one courier that takes alcohol for licensees, adds an adult's signature if the order names none.
+		p.Unless(adult || s.Signature == "" || l.Network != carrier.Courier, "/alcohol", licenseeNeedsAdult)
 	}
-}
-
-// mustAskForAdult reports whether an order with alcohol must ask for an adult's signature. FedEx, the one courier that
-// takes alcohol for licensees, requires that signature for them too, and adds it if the order names none.
-func mustAskForAdult(l *carrier.Limits, s *carrier.Shipment) bool {
-	return s.Alcohol == carrier.AlcoholToConsumer || l.Network == carrier.Courier && s.Signature != "" && !s.LookupOnly
 }
 
 // carried records a problem unless the account offers the feature and the reason for a refusal is empty.

@@ -29,9 +29,6 @@ var installed = []carrier.DangerousGoods{carrier.LithiumUnmarked, carrier.Lithiu
 
 // packing checks that the goods, the packaging and the weight of each piece suit each other.
 func (p *Problems) packing(l *carrier.Limits, s *carrier.Shipment) {
-	if s.LookupOnly {
-		return
-	}
 	atMost := func(limit int64, detail string) {
 		p.EachParcel(*s, func(p *Problems, parcel carrier.Shipment) {
 			p.Unless(parcel.Measures().Weight <= limit || l.MaxWeight < limit, "/weight_g", detail) // The lowest limit is reported.
@@ -39,14 +36,14 @@ func (p *Problems) packing(l *carrier.Limits, s *carrier.Shipment) {
 	}
 	switch {
 	case oneRateEnvelope.MatchString(s.Packaging):
-		atMost(maxOneRateEnvelopeWeight, "must be at most 4535 grams (10 lb) in a One Rate envelope; use a pak or a box")
+		atMost(maxOneRateEnvelopeWeight, heavyOneRateEnvelope)
 	case oneRatePackaging.MatchString(s.Packaging):
-		atMost(MaxOneRateWeight, "must be at most 22679 grams (50 lb) in One Rate packaging")
+		atMost(MaxOneRateWeight, heavyOneRate)
 	case s.DangerousGoods.GroundOnly():
-		atMost(maxGroundOnlyWeight, "must be at most 30 kg (66 lb) with "+string(s.DangerousGoods)+"; divide the goods among lighter parcels")
+		atMost(maxGroundOnlyWeight, heavyGroundOnly)
 	}
 	needsBox := s.DryIce != 0 || s.DangerousGoods != "" && !slices.Contains(installed, s.DangerousGoods)
 	soft := l.Network == carrier.Courier && softCourierPackaging.MatchString(s.Packaging) ||
 		l.Network == carrier.Postal && softPostalPackaging.MatchString(s.Packaging)
-	p.Unless(!needsBox || !soft, "/packaging", "is not rigid, but these goods need rigid outer packaging; use your own box, and omit packaging")
+	p.Unless(!needsBox || !soft, "/packaging", notRigid)
 }

@@ -11,20 +11,23 @@ import (
 // The sources are in test/conformance/places_test.go.
 
 // FedExPostalCodeIn lists the countries in which FedEx requires a postal code.
-var FedExPostalCodeIn = strings.Fields(`AT AU BE BG BR CA CH CL CN CO CY CZ DE DK EC EE ES FI FR GB GR HU ID IN IT JP KR LT LU LV MX MY
-	NL NO PH PL PR PT RO RU SA SE SG SI SK TH TR UA US ZA`)
+var FedExPostalCodeIn = append(strings.Fields(`AT AU BE BR CA CH CL CN CO CZ DE DK EC EE ES FI FR GB GR HU ID IN IT JP KR LT LU LV MX MY
+	NL NO PH PL PR PT RO RU SA SE SG SI SK TH TR US ZA`), fedExPostalCodeSince2026...)
+
+var fedExPostalCodeSince2026 = []string{"BG", "CY", "UA"}
 
 // Places applies a carrier's rules for the shipment's origin and destination. The product is the carrier's name, or a
 // reseller's name for the carrier and service. A reseller's order is refused only if the reseller cannot make it valid.
 func (p *Problems) Places(seller Seller, product string, s carrier.Shipment) {
+	abroad, noList := "must be US", "is required: this carrier needs a list of the goods on this route"
+	if seller != Direct {
+		abroad, noList = resoldUSPSAbroad, territoryNeedsList
+	}
 	switch network := networkOf(product); {
-	case s.LookupOnly && seller != Direct:
 	case network == carrier.Postal:
-		// Only default_ship_from is checked without a recipient, and it must not prevent a reseller's account from starting.
-		tolerated := seller != Direct && (s.ShipTo.Country == "" || geo.IsFreelyAssociated(s.ShipFrom.Country))
-		p.Unless(s.ShipFrom.Country == "US" || tolerated, "/ship_from/country", "must be US")
+		p.Unless(s.ShipFrom.Country == "US" || seller != Direct && geo.IsFreelyAssociated(s.ShipFrom.Country), "/ship_from/country", abroad)
 	case network == carrier.Courier && s.Customs == nil:
-		p.Unless(!needsGoodsList(seller, product, s), "/customs", "is required: this carrier needs a list of the goods on this route")
+		p.Unless(!needsGoodsList(seller, product, s), "/customs", noList)
 	}
 }
 

@@ -28,7 +28,7 @@ func (seller Seller) Goods(company string, s carrier.Shipment) []string {
 
 // refusal decides for the shipment's service, and names the company's services that would carry the goods instead.
 func (seller Seller) refusal(company, goods string, s carrier.Shipment) string {
-	if reason := companyRefusal(company, goods, s); reason != "" {
+	if reason := routeRefusal(goods, s); reason != "" {
 		return reason
 	}
 	if seller != Direct && goods == string(carrier.AlcoholToLicensee) {
@@ -50,7 +50,12 @@ func (seller Seller) refusal(company, goods string, s carrier.Shipment) string {
 			}
 		}
 	}
+	looseAtCourier := goods == string(carrier.LithiumGroundOnly) && company != "" && company != "usps"
 	switch {
+	case looseAtCourier && s.Service != "" && reason == notByGround:
+		return notByGround + "; name only USPS Ground Advantage in an order with loose batteries"
+	case looseAtCourier:
+		return looseBatteries
 	case s.Service == "" && len(accepting) == 0:
 		return "is not accepted by any of this account's services on this route"
 	case s.Service == "" || reason == "":
@@ -61,15 +66,13 @@ func (seller Seller) refusal(company, goods string, s carrier.Shipment) string {
 	return reason + "; these services accept it on this route: " + strings.Join(accepting, ", ")
 }
 
-// companyRefusal applies the rules that hold for all of a company's services.
-func companyRefusal(company, goods string, s carrier.Shipment) string {
-	switch g := carrier.DangerousGoods(goods); {
+// routeRefusal applies the rules that hold for all services.
+func routeRefusal(goods string, s carrier.Shipment) string {
+	switch {
 	case !geo.InStates(s.ShipFrom) || s.ShipTo.Country != "US":
 		return "is offered only for domestic US parcels that start in the 50 states"
-	case g.GroundOnly() && !contiguous(s):
+	case carrier.DangerousGoods(goods).GroundOnly() && !contiguous(s):
 		return routeMayFly
-	case g == carrier.LithiumGroundOnly && company != "" && company != "usps" && !s.LookupOnly:
-		return "includes loose batteries, which this carrier is not known to accept without a dangerous goods contract; name only USPS Ground Advantage in the order"
 	}
 	return ""
 }
