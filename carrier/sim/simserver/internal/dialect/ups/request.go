@@ -89,6 +89,7 @@ func (s shipment) commonRules(payment string) []rule {
 	packageSignature, shipmentSignature := s.has("Package.0.PackageServiceOptions.DeliveryConfirmation"), s.has("ShipmentServiceOptions.DeliveryConfirmation")
 	noDuties := s.from == s.to || usLane || wire.OneOf(s.from, euMembers) && wire.OneOf(s.to, euMembers)
 	dryIce := s.Get("Package.0.PackageServiceOptions.DryIce.DryIceWeight.Weight").Float()
+	needsBox := dryIce > 0 || s.has("Package.0.PackageServiceOptions.HazMatTypeCode")
 	transport, value := payment+`.ShipmentCharge.#(Type=="01")`, s.Get("Package.0.PackageServiceOptions.DeclaredValue")
 	return []rule{
 		{len(s.text("Shipper.ShipperNumber")) != 6, "120100", "The shipper number is not valid."},
@@ -100,8 +101,7 @@ func (s shipment) commonRules(payment string) []rule {
 		{dryIce > s.Get("Package.0.PackageWeight.Weight").Float(), "10002", "The dry ice outweighs the package."},
 		{dryIce > 5.5 && wire.OneOf(s.text("Service.Code"), "01 02 12 13 14 59"), "10002", "Dry ice by air is limited to 5.5 pounds."},
 		{s.has("Package.0.PackageServiceOptions.HazMatTypeCode") && s.weightG() > wire.MaxGroundOnlyGrams, "10002", "A limited quantity is limited to 30 kg."},
-		{(dryIce > 0 || s.has("Package.0.PackageServiceOptions.HazMatTypeCode")) && wire.OneOf(s.text("Package.0.Packaging.Code"), "01 04"),
-			"10002", "These goods need rigid packaging."},
+		{needsBox && wire.OneOf(s.text("Package.0.Packaging.Code"), "01 04"), "10002", "These goods need rigid packaging."},
 		{length < max(width, height) || length > maxLength, "121055", "The length must be the longest side, and within the limit."},
 		{length+2*(width+height) > maxGirth, "121050", "The package exceeds the maximum size."},
 		{value.Get("CurrencyCode").Str == "USD" && value.Get("MonetaryValue").Float() > 50_000, "121025", "The declared value exceeds the maximum."},
