@@ -14,30 +14,36 @@ import (
 	"waybill/internal/transport/grpcapi/waybillv1"
 )
 
-// Each batch needs most of the memory for large bodies, and no worker ends its wait.
+// Each batch needs most of the memory for large bodies, so the second is decoded only if the first holds none while it waits.
 func TestWaitingBatchesHoldNoMemory(t *testing.T) {
 	t.Parallel()
-	r := setup(t)
-	var batches errgroup.Group
-	for i := range 3 {
-		req := r.request(fmt.Sprint(i))
-		batches.Go(func() error {
-			_, err := r.BatchCreateLabels(r.ctx(), &waybillv1.BatchCreateLabelsRequest{Orders: []*waybillv1.BatchOrder{
-				{RequestId: req.GetRequestId(), Order: req.GetOrder()},
-				{RequestId: "large", Order: &waybillv1.Order{Shop: strings.Repeat("x", 3<<20), References: make([]string, 200_000)}},
-			}})
-			return err
-		})
+	overGRPC := func(r *rig, id string) error {
+		req := r.request(id)
+		// Without a request id, the large order is refused before its conversion to JSON. Under the race detector,
+		// that conversion takes much of the 30 seconds for which the first batch waits.
+		_, err := r.BatchCreateLabels(r.ctx(), &waybillv1.BatchCreateLabelsRequest{Orders: []*waybillv1.BatchOrder{
+			{RequestId: req.GetRequestId(), Order: req.GetOrder()},
+			{Order: &waybillv1.Order{Shop: strings.Repeat("x", 3<<20), References: make([]string, 200_000)}},
+		}})
+		return err
 	}
-	batches.Go(func() error {
-		r.post(r.httpURL+"/v1/labels/batch", `{"orders": [{"idempotency_key": "http", "order": {"order_id": "h", "parcel_no": 1, `+
+	overHTTP := func(r *rig, id string) error {
+		r.post(r.httpURL+"/v1/labels/batch", `{"orders": [{"idempotency_key": "http", "order": {"order_id": "`+id+`", "parcel_no": 1, `+
 			`"service": "ground", "weight_g": 900, `+recipient+`}}]}`+strings.Repeat(" ", 4_000_000), "Prefer", "wait=30")
 		return nil
-	})
-	require.Eventually(t, func() bool { return len(r.core.Waiting) == 4 }, testTimeout, 10*time.Millisecond)
-	r.accept(r.request("small"))
-	r.stop()
-	require.NoError(t, batches.Wait())
+	}
+	type sender = func(r *rig, id string) error
+	for _, first := range []sender{overGRPC, overHTTP} {
+		r := setup(t)
+		var batches errgroup.Group
+		for i, send := range []sender{first, overGRPC} {
+			batches.Go(func() error { return send(r, fmt.Sprint(i)) })
+			require.Eventually(t, func() bool { return len(r.core.Waiting) == i+1 }, testTimeout, 10*time.Millisecond)
+		}
+		r.accept(r.request("small"))
+		r.stop()
+		require.NoError(t, batches.Wait())
+	}
 }
 
 // An order whose list is decoded only in part must never be accepted.
