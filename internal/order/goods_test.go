@@ -47,6 +47,8 @@ var drawnPackaging = map[string][][2]string{
 	"usps_priority_mail":    {{"flat_rate_envelope", "soft"}, {"medium_flat_rate_box"}},
 	"FEDEX_2_DAY":           {{"FEDEX_ENVELOPE_ONE_RATE", "10 lb"}, {"FEDEX_PAK_ONE_RATE", "50 lb"}},
 	"01":                    {{"04", "soft"}},
+	"03":                    {{"04", "soft"}},
+	"93":                    {{"04", "soft"}, {"21"}},
 	"NextDayAir":            {{"Pak", "soft"}, {"UPSLetter", "soft"}, {"MediumExpressBox"}},
 	"ups_next_day_air":      {{"ups_express_pak", "soft"}, {"ups_letter", "soft"}},
 	"fedex_2day":            {{"fedex_envelope_onerate", "10 lb"}, {"fedex_small_box_onerate", "50 lb"}},

@@ -65,7 +65,7 @@ func Without[T comparable](list []T, lacking ...T) []T {
 
 // Check returns every way in which the shipment exceeds the limits. Any goods in the limits are those of [ConnectorGoods].
 func Check(l carrier.Limits, s carrier.Shipment) Problems {
-	return check(l, s, func(goods string) string {
+	return check("", l, s, func(goods string) string {
 		if slices.Contains(l.Goods, goods) {
 			return ""
 		}
@@ -75,14 +75,14 @@ func Check(l carrier.Limits, s carrier.Shipment) Problems {
 
 // Check is [Check] for limits whose goods are those of [Seller.Goods].
 func (seller Seller) Check(company string, l carrier.Limits, s carrier.Shipment) Problems {
-	return check(l, s, func(goods string) string { return seller.refusal(company, goods, s) })
+	return check(company, l, s, func(goods string) string { return seller.refusal(company, goods, s) })
 }
 
-func check(l carrier.Limits, s carrier.Shipment, refusal func(goods string) string) Problems {
+func check(company string, l carrier.Limits, s carrier.Shipment, refusal func(goods string) string) Problems {
 	var p Problems
 	p.service(&l, s.Service)
 	p.pieces(&l, &s)
-	p.packing(&l, &s)
+	p.packing(company, &l, &s)
 	p.EachParcel(s, func(p *Problems, parcel carrier.Shipment) { p.parcel(&l, &parcel) })
 	areaOnly := s.QuoteOnly && l.QuotesByPostalCode
 	p.under("/ship_from", checkAddress(l.Address, s.ShipFrom, areaOnly))

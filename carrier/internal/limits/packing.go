@@ -18,17 +18,21 @@ const (
 
 // These patterns match the packaging codes of every seller.
 var (
-	softPostalPackaging  = regexp.MustCompile(`(?i)envelope|soft_?pack|^(card|letter|flat)$`)
-	softCourierPackaging = regexp.MustCompile(`(?i)^fedex_?(envelope|pak)|^(01|04|pak|ups_?letter|ups_express_pak)$`)
-	oneRatePackaging     = regexp.MustCompile(`(?i)^fedex_\w+_one_?rate$`)
-	oneRateEnvelope      = regexp.MustCompile(`(?i)^fedex_envelope_one_?rate$`)
+	softPackagingByCompany = map[string]*regexp.Regexp{
+		"usps":  regexp.MustCompile(`(?i)envelope|soft_?pack|^(card|letter|flat)$`),
+		"ups":   regexp.MustCompile(`(?i)^(01|04|pak|ups_?letter|ups_express_pak)$`),
+		"fedex": regexp.MustCompile(`(?i)^fedex_?(envelope|pak)`),
+	}
+	oneRatePackaging = regexp.MustCompile(`(?i)^fedex_\w+_one_?rate$`)
+	oneRateEnvelope  = regexp.MustCompile(`(?i)^fedex_envelope_one_?rate$`)
 )
 
 // installed lists the batteries that may lawfully travel in a bag or an envelope.
 var installed = []carrier.DangerousGoods{carrier.LithiumUnmarked, carrier.LithiumIonInEquipment, carrier.LithiumMetalInEquipment}
 
 // packing checks that the goods, the packaging and the weight of each piece suit each other.
-func (p *Problems) packing(l *carrier.Limits, s *carrier.Shipment) {
+// The company is empty if it is not known, as for a connector, whose packaging codes are its own.
+func (p *Problems) packing(company string, l *carrier.Limits, s *carrier.Shipment) {
 	atMost := func(limit int64, detail string) {
 		p.EachParcel(*s, func(p *Problems, parcel carrier.Shipment) {
 			p.Unless(parcel.Measures().Weight <= limit || l.MaxWeight < limit, "/weight_g", detail) // The lowest limit is reported.
@@ -43,7 +47,7 @@ func (p *Problems) packing(l *carrier.Limits, s *carrier.Shipment) {
 		atMost(maxGroundOnlyWeight, heavyGroundOnly)
 	}
 	needsBox := s.DryIce != 0 || s.DangerousGoods != "" && !slices.Contains(installed, s.DangerousGoods)
-	soft := l.Network == carrier.Courier && softCourierPackaging.MatchString(s.Packaging) ||
-		l.Network == carrier.Postal && softPostalPackaging.MatchString(s.Packaging)
-	p.Unless(!needsBox || !soft, "/packaging", notRigid)
+	if soft, known := softPackagingByCompany[company]; known && needsBox {
+		p.Unless(!soft.MatchString(s.Packaging), "/packaging", notRigid)
+	}
 }
