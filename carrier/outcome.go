@@ -42,6 +42,10 @@ type Result struct {
 	Code    string
 	Message string
 
+	// TransportError says why a request got no response, such as a refused connection or an untrusted certificate.
+	// Unlike Message, it is logged, so it must never quote the carrier.
+	TransportError string
+
 	// RetryAfter is how long the carrier asked to be left alone; 0 if it did not.
 	RetryAfter time.Duration
 

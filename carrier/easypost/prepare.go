@@ -37,7 +37,8 @@ func (a *Adapter) Prepare(ctx context.Context, p carrier.Purchase) carrier.Prepa
 	req := a.client.Request(ctx, http.MethodPost, route)
 	answer, failed := a.client.SendOnce(req, carrierhttp.JSON, order)
 	if failed != nil {
-		return refused(carrier.NotBought, failed.Code, failed.Message)
+		failed.Outcome = carrier.NotBought // Creating a shipment is free.
+		return carrier.Preparation{Refusal: *failed}
 	}
 	return a.judgePrepared(p, answer)
 }

@@ -41,7 +41,8 @@ func (a *Adapter) Prepare(ctx context.Context, p carrier.Purchase) carrier.Prepa
 	req := a.client.Request(ctx, http.MethodPost, "shipments")
 	answer, failed := a.client.SendOnce(req, carrierhttp.JSON, order)
 	if failed != nil {
-		return refused(carrier.NotBought, failed.Code, failed.Message)
+		failed.Outcome = carrier.NotBought // Creating a shipment is free.
+		return carrier.Preparation{Refusal: *failed}
 	}
 	made, recoverable := a.judgePrepared(p, answer)
 	if !recoverable {

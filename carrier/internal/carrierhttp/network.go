@@ -19,6 +19,11 @@ func copyNetwork(transport, from *http.Transport) {
 	}
 }
 
+// transportError says why a request got no response. It never quotes the server.
+type transportError string
+
+func (e transportError) Error() string { return string(e) }
+
 // networkFault describes a certificate or connection error. It returns "" for other errors, whose text
 // may quote a response.
 func networkFault(err error) string {

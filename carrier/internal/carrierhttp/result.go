@@ -134,6 +134,9 @@ func (a Answer) ConcludeVoid(request carrier.VoidRequest, r carrier.VoidResult) 
 // Blocked is the result of a purchase that was not sent because an earlier step failed.
 func Blocked(err error) carrier.Result {
 	r := NotSent(err.Error())
+	if cause, ok := errors.AsType[transportError](err); ok {
+		r.TransportError = carrier.Sanitise(cause.Error())
+	}
 	if account, ok := errors.AsType[*carrier.AccountError](err); ok {
 		r.Code, r.AccountFault, r.RetryAfter = cmp.Or(account.Code, r.Code), account.Fault, account.RetryAfter
 	}

@@ -49,12 +49,15 @@ func noAnswer(ctx context.Context, body *sealedBody, err error) *carrier.Result 
 	if body.Seal() {
 		// Whoever never had the order has nothing of it to say, so the error's text is safe.
 		result := NotSent("not sent: " + reason(err))
+		result.TransportError = carrier.Sanitise(describe(ctx, err))
 		return &result
 	}
 	return &carrier.Result{
 		Outcome: carrier.Unknown,
 		Code:    CodeNoAnswer,
 		Message: carrier.Sanitise("sent, but no response: " + describe(ctx, err)),
+
+		TransportError: carrier.Sanitise(describe(ctx, err)),
 	}
 }
 
@@ -83,7 +86,7 @@ func (c *Client) fetch(req *http.Request) (Answer, error) {
 		if ended := req.Context().Err(); ended != nil {
 			return Answer{}, ended
 		}
-		return Answer{}, errors.New(describe(req.Context(), err))
+		return Answer{}, transportError(describe(req.Context(), err))
 	}
 	defer resp.Body.Close()
 	return readAnswer(resp), nil

@@ -178,7 +178,7 @@ func tokenAnswer(err error, secret string) Answer {
 func tokenError(err error, answer Answer) error {
 	switch answer.Status {
 	case 0:
-		return fmt.Errorf("%w: %s", errNoToken, cmp.Or(networkFault(err), "check that its token endpoint can be reached"))
+		return fmt.Errorf("%w: %w", errNoToken, transportError(cmp.Or(networkFault(err), "check that its token endpoint can be reached")))
 	case http.StatusBadRequest: // RFC 6749, section 5.2: invalid_client
 		return fmt.Errorf("%w: %w", errNoToken, answer.Explain(carrier.BadCredentials, checkCredentials))
 	default:
