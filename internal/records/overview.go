@@ -35,6 +35,13 @@ func (s Store) Attention(ctx context.Context) (a Attention, err error) {
 // Processes returns the running APIs and workers.
 func (s Store) Processes(ctx context.Context) (fleet.Snapshot, error) { return fleet.Read(ctx, s.DB) }
 
+// NeedWorker reports whether any order is unfinished, apart from those that need review.
+func (s Store) NeedWorker(ctx context.Context) (waiting bool, err error) {
+	err = s.indexed().QueryRow(ctx, `
+		SELECT (SELECT count(*) FROM idempotency_keys WHERE expires_at IS NULL) > (SELECT count(*) FROM label_intents WHERE settled_by = 'person')`).Scan(&waiting)
+	return waiting, err
+}
+
 // maxBacklog bounds the cost of counting during an outage.
 const maxBacklog = 50_000
 

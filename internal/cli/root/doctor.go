@@ -42,6 +42,7 @@ func (c doctorCommand) Run(p *command.Process) error {
 	r := &report{out: p.Stdout}
 	checkSettings(p, r)
 	c.checkDatabase(p, r)
+	c.withDatabase(p, r, checkLocks)
 	c.withDatabase(p, r, c.checkConnections)
 	c.withDatabase(p, r, c.checkStatements)
 	c.withDatabase(p, r, c.checkProcesses)

@@ -68,11 +68,8 @@ func checkSpendLimits(r *report, carriers *catalog.Catalog) {
 // checkInUse looks for the processes and the API key that orders need.
 func checkInUse(ctx context.Context, p *command.Process, r *report, pool *pgxpool.Pool) {
 	if running, err := fleet.Read(ctx, pool); err == nil { // checkProcesses reports an error.
-		has := func(program string) bool {
-			return slices.ContainsFunc(running.Processes, func(p fleet.Process) bool { return p.Program == program })
-		}
-		r.advise("API running", has(fleet.API), "no API is running, so orders cannot be accepted", `Start "waybill api serve".`)
-		r.advise("worker running", has(fleet.Worker), "no worker is running, so labels cannot be bought", `Start "waybill worker".`)
+		r.advise("API running", running.Has(fleet.API), "no API is running, so orders cannot be accepted", `Start "waybill api serve".`)
+		r.advise("worker running", running.Has(fleet.Worker), "no worker is running, so labels cannot be bought", `Start "waybill worker".`)
 	}
 	if keys, err := caller.New(pool, p.Now).List(ctx); err == nil { // A worker's database role may not read the keys.
 		forOrders := slices.ContainsFunc(keys, func(k caller.KeyInfo) bool {

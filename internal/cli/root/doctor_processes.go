@@ -14,6 +14,7 @@ import (
 	"waybill/internal/operations/accountid"
 	"waybill/internal/operations/fleet"
 	"waybill/internal/platform/command"
+	"waybill/internal/records"
 	"waybill/outbox"
 )
 
@@ -27,6 +28,9 @@ func (c doctorCommand) checkProcesses(ctx context.Context, p *command.Process, r
 		return
 	}
 	reportProcesses(r, running)
+	if !running.Has(fleet.Worker) && running.EarlierAt == nil {
+		checkNoneWaiting(ctx, r, pool)
+	}
 	if carriers, err := catalog.Load(c.Carriers, p.Getenv); err == nil {
 		checkFile(ctx, r, pool, carriers, running)
 	}
@@ -37,9 +41,8 @@ func (c doctorCommand) checkProcesses(ctx context.Context, p *command.Process, r
 // disagree during every rolling change.
 func reportProcesses(r *report, running fleet.Snapshot) {
 	disagreements := running.Disagreements()
-	isWorker := func(p fleet.Process) bool { return p.Program == fleet.Worker }
 	switch {
-	case running.EarlierAt != nil && !slices.ContainsFunc(running.Processes, isWorker):
+	case running.EarlierAt != nil && !running.Has(fleet.Worker):
 		r.check("processes", errors.New("all workers are outdated, so no order is bought"), "Start a worker of this release, and stop the old ones.")
 	case len(disagreements) > 0: // They are reported below.
 	case len(running.Processes) > 0 && running.Processes[0].Version != command.Build():
@@ -57,6 +60,18 @@ func reportProcesses(r *report, running fleet.Snapshot) {
 	if running.EarlierAt != nil {
 		fmt.Fprintf(r.out, "      worker of %s with %s, last seen %s (it cannot buy labels, and may have stopped since)\n",
 			fleet.EarlierRelease, strings.Join(running.EarlierAccounts, ", "), running.EarlierAt.UTC().Format(time.RFC3339))
+	}
+}
+
+// checkNoneWaiting is for an installation without a worker. That is normal until the first order arrives.
+func checkNoneWaiting(ctx context.Context, r *report, pool *pgxpool.Pool) {
+	const name = "waiting orders"
+	switch waiting, err := (records.Store{DB: pool}).NeedWorker(ctx); {
+	case err != nil:
+		r.warn(name, "they could not be checked: "+err.Error(), queryRemedy)
+	case waiting:
+		r.check(name, errors.New("orders are waiting, but no worker is connected to the database"),
+			`Start "waybill worker". If a worker is running, the warnings in its log say why it cannot use the database.`)
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"waybill/internal/platform/command"
 	"waybill/internal/platform/dbwatch"
 )
 
@@ -37,4 +38,19 @@ func checkUpkeep(ctx context.Context, r *report, pool *pgxpool.Pool) {
 	}
 	r.advise("indexes", len(upkeep.InvalidIndexes) == 0,
 		"an interrupted build has left invalid indexes, which slow down writes and can stop the daily rebuild of the job indexes", remedy)
+}
+
+// checkLocks names the transactions that may be blocking purchases. It only warns, because an import or a migration also holds locks.
+func checkLocks(ctx context.Context, _ *command.Process, r *report, pool *pgxpool.Pool) {
+	holders, err := dbwatch.LockHolders(ctx, pool)
+	if len(holders) == 0 {
+		r.advise("locks", err == nil, fmt.Sprint(err), "Check that the role may read the system views.")
+	}
+	for _, h := range holders {
+		problem := h.Session + " holds locks in " + h.Tables
+		if h.Blocking {
+			problem += ", and other sessions are waiting for it"
+		}
+		r.warn("locks", problem, "If orders are waiting, end that transaction: see docs/operators/runbook.md#release-a-snapshot.")
+	}
 }

@@ -4,6 +4,7 @@ package fleet
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -48,6 +49,11 @@ type Snapshot struct {
 	// every ten minutes. It is not among Processes, and EarlierAccounts lists its accounts.
 	EarlierAt       *time.Time
 	EarlierAccounts []string
+}
+
+// Has reports whether a process of the program has reached the database in the last 20 seconds.
+func (s Snapshot) Has(program string) bool {
+	return slices.ContainsFunc(s.Processes, func(p Process) bool { return p.Program == program })
 }
 
 // Read returns the live processes.

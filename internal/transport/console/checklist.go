@@ -45,7 +45,7 @@ func (c *Console) checklist(r *request, accounts []account, running fleet.Snapsh
 		},
 		{
 			Title:   "Start a worker",
-			Done:    slices.ContainsFunc(running.Processes, func(p fleet.Process) bool { return p.Program == fleet.Worker }),
+			Done:    running.Has(fleet.Worker),
 			Advice:  "The API only accepts orders. A worker buys their labels.",
 			Command: "waybill worker",
 		},

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"time"
 
+	"waybill/internal/operations/fleet"
 	"waybill/internal/order"
 	"waybill/internal/records"
 	"waybill/outbox"
@@ -126,8 +127,10 @@ func (c *Console) showOverview(r *request) error {
 	if err := cmp.Or(parcelsErr, overdueErr, err); err != nil {
 		return err
 	}
+	// Until the first order, the checklist asks for a worker instead.
+	noWorker := !running.Has(fleet.Worker) && (len(checklist) == 0 || len(backlogs) > 0)
 	return c.render(r, "overview", "Overview", data{
-		"Checklist": checklist, "Risky": risky, "Parcels": parcels, "Overdue": overdue,
+		"Checklist": checklist, "Risky": risky, "Parcels": parcels, "Overdue": overdue, "NoWorker": noWorker,
 		"Accounts": accounts, "Capped": capped, "Stopped": stopped, "Delayed": delayed, "Attention": attention, "Exposures": exposures,
 		"Calm":    attention == records.Attention{} && len(parcels)+len(stopped)+len(delayed)+len(exposures)+len(overdue)+len(removed)+len(disagreements) == 0,
 		"Removed": removed, "Running": running, "Disagreements": disagreements, "Charts": period.charts(edges, totals), "Disputes": disputes,

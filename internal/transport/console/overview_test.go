@@ -26,3 +26,23 @@ func TestOverviewSuitsTheRole(t *testing.T) {
 	v.does(late, "amount", "10.00", "reference", "BANK-1")
 	require.NotContains(t, v.sees("/").body, "overdue")
 }
+
+// connectWorker records a worker whose heartbeat does not expire during the test.
+func (f *fixture) connectWorker() {
+	f.t.Helper()
+	f.addWorker("{}")
+	f.exec(`UPDATE processes SET seen_at = now() + interval '1 hour'`)
+}
+
+func TestOverviewSaysWhenNoWorkerIsConnected(t *testing.T) {
+	t.Parallel()
+	const warning = "No worker is connected"
+	v := setup(t, Settings{}).signIn(caller.Operator)
+	require.NotContains(t, v.sees("/", "Start a worker").body, warning, "a new installation has its checklist")
+	v.doubtful("1", "")
+	v.sees("/", warning)
+	v.connectWorker()
+	require.NotContains(t, v.sees("/").body, warning)
+	v.exec(`UPDATE processes SET seen_at = now() - interval '21 seconds'`)
+	v.sees("/", warning)
+}

@@ -143,6 +143,7 @@ func TestParcelLeavesTheListWithoutALabel(t *testing.T) {
 	require.Empty(t, v.listed(list))
 	v.exec(`UPDATE label_intents SET shop = 'outlet'`)
 	require.Empty(t, v.listed(list+"&shop=outlet"))
+	v.connectWorker()
 	v.sees("/", "Nothing needs attention")
 }
 

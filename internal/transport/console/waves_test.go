@@ -172,6 +172,7 @@ func TestVoidingAVersionWarnsThatTheEarlierLabelReturns(t *testing.T) {
 	v.does("/labels/confirm", "item", earlier, "item", later)
 	v.sees("/audit", "1 label confirmed. Skipped 1 label", "Pulled box", "Confirmed label")
 	require.Equal(t, "1", v.printsNext())
+	v.connectWorker()
 	v.sees("/", "Nothing needs attention")
 }
 
