@@ -13,6 +13,7 @@ import (
 	"waybill/internal/operations/audit"
 	"waybill/internal/operations/lineage"
 	"waybill/internal/platform/loop"
+	"waybill/internal/platform/monitor"
 )
 
 // CheckCommits looks for signs that the database is a copy or has lost commits. If it finds one, no job
@@ -20,6 +21,9 @@ import (
 func (o *Outbox) CheckCommits(ctx context.Context) error {
 	known := o.lineage.Reason()
 	reason, err := o.lineage.Check(ctx)
+	if lost := o.lineage.Lost(); err == nil || lost {
+		o.cfg.Metrics.lostCommits.SetBool(lost)
+	}
 	switch {
 	case err != nil, reason == known:
 	case lineage.Temporary(reason):
@@ -43,9 +47,10 @@ func (o *Outbox) startWitnessing(ctx context.Context) (stop func(context.Context
 	}
 	if o.cfg.WitnessCommits {
 		beating.Go(func() {
+			log := monitor.NewLog(o.cfg.Logger, "the heartbeat failed; trying again", "the heartbeat works again")
 			loop.Run(ctx, func() time.Duration {
-				if err := o.lineage.Beat(ctx); err != nil && ctx.Err() == nil {
-					o.cfg.Logger.Warn("the heartbeat failed; trying again", zap.Error(err))
+				if err := o.lineage.Beat(ctx); ctx.Err() == nil {
+					log.Report(err)
 				}
 				return lineage.HeartbeatEvery
 			})

@@ -6,6 +6,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
+	"waybill/internal/platform/monitor"
 	"waybill/outbox/internal/accept"
 	"waybill/outbox/internal/maintenance"
 	"waybill/outbox/internal/purchase"
@@ -21,6 +22,7 @@ type Metrics struct {
 	batchSize *prometheus.HistogramVec
 
 	sweptKeys, requeuedJobs, documentFallbacks prometheus.Counter
+	lostCommits, breakerOpen                   *monitor.Gauge
 }
 
 // NewMetrics registers the outbox's metrics.
@@ -37,6 +39,9 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 		sweptKeys:         counter("waybill_swept_keys_total", "Expired idempotency keys deleted."),
 		requeuedJobs:      counter("waybill_rung_jobs_total", "Jobs inserted or revived for work that had no live job."),
 		documentFallbacks: counter("waybill_document_fallbacks_total", "Labels whose documents went to Postgres because object storage failed."),
+		lostCommits:       monitor.NewGauge(reg, "waybill_lost_commits", "1 while purchases wait because the database may have lost commits."),
+		breakerOpen: monitor.NewGauge(reg, "waybill_breaker_open",
+			"1 while the carrier is down: its purchases keep failing or it is over its doubt budget.", "carrier"),
 	}
 }
 
@@ -45,12 +50,6 @@ func (m *Metrics) watch(o *Outbox) {
 	gauge := func(name, help string, labels prometheus.Labels, read func() int) {
 		m.with.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help, ConstLabels: labels}, func() float64 { return float64(read()) })
 	}
-	gauge("waybill_lost_commits", "1 while purchases wait because the database may have lost commits.", nil, func() int {
-		if o.lineage.Lost() {
-			return 1
-		}
-		return 0
-	})
 	gauge("waybill_accepts_under_way", "Submissions that wait for their commit.", nil,
 		func() int { waiting, _ := o.accept.Admission.Occupancy(); return waiting })
 	gauge("waybill_accepts_room", "Submissions that may wait for their commit; one caller alone may have half as many.", nil,

@@ -8,6 +8,8 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
+
+	"waybill/internal/platform/monitor"
 )
 
 const (
@@ -21,9 +23,9 @@ const (
 // metrics are what an operator sees of events; docs/reference.md says what each means.
 type metrics struct {
 	sent   *prometheus.HistogramVec
-	oldest prometheus.Gauge
+	oldest *monitor.Gauge
 
-	oldestForKafka prometheus.Gauge
+	oldestForKafka *monitor.Gauge
 }
 
 func newMetrics(registry prometheus.Registerer) metrics {
@@ -34,14 +36,9 @@ func newMetrics(registry prometheus.Registerer) metrics {
 			Help:    "Time of one request to a caller's endpoint, by outcome: accepted, refused, timed_out, unreachable, forbidden.",
 			Buckets: []float64{.005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10, 15},
 		}, []string{"outcome"}),
-		oldest: with.NewGauge(prometheus.GaugeOpts{
-			Name: "waybill_webhook_oldest_due_seconds",
-			Help: "Age of the oldest undelivered event.",
-		}),
-		oldestForKafka: with.NewGauge(prometheus.GaugeOpts{
-			Name: "waybill_kafka_oldest_due_seconds",
-			Help: "Age of the oldest event that Kafka has not acknowledged. Workers without brokers report it too.",
-		}),
+		oldest: monitor.NewGauge(registry, "waybill_webhook_oldest_due_seconds", "Age of the oldest undelivered event."),
+		oldestForKafka: monitor.NewGauge(registry, "waybill_kafka_oldest_due_seconds",
+			"Age of the oldest event that Kafka has not acknowledged. Workers without brokers report it too."),
 	}
 }
 
@@ -110,7 +107,9 @@ func (s *Sender) Sweep(ctx context.Context) error {
 			if err != nil {
 				return fmt.Errorf("%s: %w", sweep.what, err)
 			}
-			n = tag.RowsAffected()
+			if n = tag.RowsAffected(); n == sweepBatch {
+				monitor.Progress(ctx, 0)
+			}
 		}
 	}
 	return nil

@@ -11,6 +11,7 @@ import (
 
 	"waybill/internal/platform/kafka"
 	"waybill/internal/platform/loop"
+	"waybill/internal/platform/monitor"
 	"waybill/internal/platform/tracing"
 )
 
@@ -49,11 +50,14 @@ const (
 func (s *Sender) Publish(ctx context.Context, client *kafka.Client) {
 	var running sync.WaitGroup
 	publishers := map[uuid.UUID]*publisher{}
+	log := monitor.NewLog(s.cfg.Logger, "cannot look for Kafka events", "looking for Kafka events again")
 	loop.Run(ctx, func() time.Duration {
 		pause := topicPoll
 		due, err := s.dueTopics(ctx)
-		if err != nil && ctx.Err() == nil {
-			s.cfg.Logger.Warn("cannot look for Kafka events", zap.Error(err))
+		if ctx.Err() == nil {
+			log.Report(err)
+		}
+		if err != nil {
 			pause = longestTopicRest / 2
 		}
 		for _, e := range due {
@@ -89,6 +93,7 @@ type publisher struct {
 	producer   *kafka.Producer
 	to         Endpoint
 	logger     *zap.Logger
+	status     *monitor.Log
 	renewEvery time.Duration
 
 	busy     sync.Mutex // held while draining
@@ -97,9 +102,11 @@ type publisher struct {
 }
 
 func (s *Sender) newPublisher(client *kafka.Client, e Endpoint) *publisher {
+	logger := s.cfg.Logger.With(zap.Stringer("endpoint_id", e.ID))
 	return &publisher{
 		Sender: s, kafka: client, producer: client.Producer(e.Topic()), to: e,
-		logger: s.cfg.Logger.With(zap.Stringer("endpoint_id", e.ID)), renewEvery: renewEvery,
+		logger: logger, renewEvery: renewEvery,
+		status: monitor.NewLog(logger, "Kafka events will be published again", "publishing to Kafka works again"),
 	}
 }
 
@@ -107,8 +114,11 @@ func (s *Sender) newPublisher(client *kafka.Client, e Endpoint) *publisher {
 func (p *publisher) drain(ctx context.Context) {
 	for more := true; more && ctx.Err() == nil; {
 		var err error
-		if more, err = p.publishBatch(ctx); err != nil && ctx.Err() == nil {
-			p.logger.Warn("Kafka events will be published again", zap.Error(err))
+		if more, err = p.publishBatch(ctx); ctx.Err() != nil {
+			return
+		}
+		p.status.Report(err)
+		if err != nil {
 			_ = loop.Sleep(ctx, loop.Doubling(longestTopicRest).Delay(p.failures)) // The loop's condition checks ctx.
 			p.failures++
 		}

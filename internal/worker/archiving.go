@@ -10,6 +10,7 @@ import (
 	"waybill/internal/operations/archive"
 	"waybill/internal/operations/archive/archiver"
 	"waybill/internal/platform/loop"
+	"waybill/internal/platform/monitor"
 )
 
 // archiveEvery is the time between runs. Each leaves a file that is not full.
@@ -22,7 +23,7 @@ type archiving struct {
 	now      func() time.Time
 
 	archived *prometheus.CounterVec
-	failing  prometheus.Gauge
+	failing  *monitor.Gauge
 }
 
 // newArchiving returns nil if archiving is off.
@@ -35,13 +36,11 @@ func (w *worker) newArchiving(getenv func(string) string) (*archiving, error) {
 		archived: prometheus.NewCounterVec(prometheus.CounterOpts{
 			Name: "waybill_archived_rows_total", Help: "Rows that this worker moved to the archive, by dataset.",
 		}, []string{"dataset"}),
-		failing: prometheus.NewGauge(prometheus.GaugeOpts{
-			Name: "waybill_archive_failing", Help: "1 if this worker's latest attempt to archive failed.",
-		}),
+		failing: monitor.NewGauge(w.registry, "waybill_archive_failing", "1 if this worker's latest attempt to archive failed."),
 	}
 	a.archived.WithLabelValues(string(archive.Orders))
 	a.archived.WithLabelValues(string(archive.InvoiceLines))
-	w.registry.MustRegister(a.archived, a.failing)
+	w.registry.MustRegister(a.archived)
 	var err error
 	a.archiver, err = archiver.New(w.pool, w.settings.History, getenv)
 	return a, err
@@ -56,7 +55,9 @@ func (a *archiving) run(ctx context.Context) error {
 			a.failing.Set(0)
 			a.archived.WithLabelValues(string(p.Dataset)).Add(float64(p.Archived))
 			defer func() { began = a.now() }()
-			return loop.Sleep(ctx, archiveRest(a.now().Sub(began), began.Sub(runBegan), a.yielding()))
+			rest := archiveRest(a.now().Sub(began), began.Sub(runBegan), a.yielding())
+			monitor.Progress(ctx, rest)
+			return loop.Sleep(ctx, rest)
 		})
 	}
 	if err == nil || errors.Is(err, archiver.ErrSuspended) {

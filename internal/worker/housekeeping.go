@@ -12,6 +12,7 @@ import (
 	"waybill/internal/order/wave"
 	"waybill/internal/platform/connlimit"
 	"waybill/internal/platform/loop"
+	"waybill/internal/platform/monitor"
 	"waybill/internal/records"
 )
 
@@ -45,10 +46,12 @@ const (
 // housekeeping keeps running until ctx ends.
 func (w *worker) housekeeping(ctx context.Context) *sync.WaitGroup {
 	o, s, logger := w.outbox, w.sender, w.logger
+	tasks := monitor.Tasks{Log: monitor.NewLog(logger, "housekeeping will be tried again", "housekeeping works again"), Registry: w.registry}
 	var running sync.WaitGroup
 	start := func(name string, p pace, task func(context.Context) error) {
 		logger.Debug("housekeeping is scheduled", zap.String("task", name))
-		running.Go(func() { w.repeat(connlimit.With(ctx, p.class, name), logger.With(zap.String("task", name)), p, task) })
+		step := w.paced(logger.With(zap.String("task", name)), p, task)
+		running.Go(func() { tasks.Run(connlimit.With(ctx, p.class, name), name, step) })
 	}
 	every := func(name string, pause time.Duration, task func(context.Context) error) {
 		start(name, pace{every: pause}, task)
@@ -78,7 +81,7 @@ func (w *worker) housekeeping(ctx context.Context) *sync.WaitGroup {
 		every("refresh "+table.Name, refreshEvery, drain(func(ctx context.Context) (int, error) { return table.Maintain(ctx, w.pool) }))
 	}
 	every("sweep", sweepEvery, drain(o.SweepKeys))
-	start("gauge", pace{every: gaugeEvery, perOrder: gaugePerParked, orders: o.Parked}, o.Gauge)
+	start("gauge", pace{every: gaugeEvery, perOrder: gaugePerParked, orders: o.Parked}, o.Gauge) // The alert ServiceDown uses this name.
 	start("ring for events", pace{every: requeueEvery, class: connlimit.Short}, o.RequeueEvents)
 	every("sweep events", sweepEvery, s.Sweep)
 	every("gauge events", gaugeEvery, s.Gauge)
@@ -113,6 +116,7 @@ func drain(batch func(context.Context) (int, error)) func(context.Context) error
 			if n, err := batch(ctx); err != nil || n < smallBatch {
 				return err
 			}
+			monitor.Progress(ctx, 0)
 		}
 		return nil
 	}
@@ -148,23 +152,21 @@ func (p pace) rested(rest time.Duration) bool {
 	return p.orders == nil || rest >= p.perOrder*time.Duration(min(p.orders(), maxOrders))
 }
 
-// repeat runs a task until ctx ends. The jitter keeps workers that start together from staying in step.
-func (w *worker) repeat(ctx context.Context, logger *zap.Logger, p pace, task func(context.Context) error) {
+// paced returns a step that runs a task once it has rested. The jitter keeps workers that start together from staying in step.
+func (w *worker) paced(logger *zap.Logger, p pace, task func(context.Context) error) func(context.Context) (time.Duration, error) {
+	jitter := loop.Jitter{Below: 0.125, Above: 0.125}
 	var succeeded time.Time
-	loop.Run(ctx, func() time.Duration {
+	return func(ctx context.Context) (time.Duration, error) {
 		began := w.now()
 		if !p.rested(began.Sub(succeeded)) {
-			return time.Second
+			return time.Second, nil
 		}
-		err := task(ctx)
-		pause := p.after(w.now().Sub(began))
-		if err == nil {
-			succeeded = w.now()
-			logger.Debug("housekeeping has run", zap.Duration("took", succeeded.Sub(began)))
-		} else if ctx.Err() == nil {
-			logger.Warn("housekeeping will be tried again", zap.Error(err))
-			pause = p.every // It has waited for the database, not worked it.
+		if err := task(ctx); err != nil {
+			succeeded = time.Time{} // A rest would be reported as a success.
+			return jitter.Apply(p.every), err
 		}
-		return loop.Jitter{Below: 0.125, Above: 0.125}.Apply(pause)
-	})
+		succeeded = w.now()
+		logger.Debug("housekeeping has run", zap.Duration("took", succeeded.Sub(began)))
+		return jitter.Apply(p.after(succeeded.Sub(began))), nil
+	}
 }

@@ -8,6 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"go.uber.org/zap/zaptest"
+
+	"waybill/internal/platform/monitor"
 )
 
 func TestPace(t *testing.T) {
@@ -38,12 +40,13 @@ func TestRestFollowsTheBacklog(t *testing.T) {
 				defer stop()
 				began, runs := time.Now(), 0
 				p := pace{every: 2 * time.Second, perOrder: time.Millisecond, orders: func() int { return tt.orders(time.Since(began)) }}
-				(&worker{now: time.Now}).repeat(ctx, zaptest.NewLogger(t), p, func(context.Context) error {
+				step := (&worker{now: time.Now}).paced(zaptest.NewLogger(t), p, func(context.Context) error {
 					if runs++; runs == 2 {
 						stop()
 					}
 					return nil
 				})
+				monitor.Tasks{Log: monitor.NewLog(zaptest.NewLogger(t), "failed", "recovered")}.Run(ctx, "task", step)
 				require.InDelta(t, tt.want, time.Since(began), float64(time.Second))
 			})
 		})

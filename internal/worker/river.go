@@ -2,13 +2,17 @@ package worker
 
 import (
 	"fmt"
+	"log/slog"
 	"time"
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/riverqueue/river"
+	"go.uber.org/zap"
+	"go.uber.org/zap/zapcore"
 
+	"waybill/internal/platform/monitor"
 	"waybill/internal/worker/riverpatch"
 	"waybill/outbox"
 )
@@ -22,7 +26,6 @@ func (w *worker) riverConfig() *river.Config {
 		// because it is written with every fetched job.
 		ID:                   "worker-" + uuid.NewString()[:8],
 		Queues:               w.queues(),
-		Logger:               outbox.RiverLogger(w.logger),
 		JobTimeout:           longest,
 		JobStuckThreshold:    longest,
 		RescueStuckJobsAfter: 2 * longest,
@@ -44,6 +47,20 @@ func (w *worker) riverConfig() *river.Config {
 			"river_job_unique_idx",
 		},
 	}
+}
+
+// riverLogger counts River's errors, because River reports a failure of its own periodic tasks in no other way.
+func (w *worker) riverLogger() *slog.Logger {
+	logged := prometheus.NewCounter(prometheus.CounterOpts{
+		Name: "waybill_job_queue_errors_total", Help: "Errors that River, the job queue, has logged. A repeated error counts once a minute.",
+	})
+	w.registry.MustRegister(logged)
+	return outbox.RiverLogger(monitor.Throttle(w.logger.WithOptions(zap.Hooks(func(entry zapcore.Entry) error {
+		if entry.Level >= zap.ErrorLevel {
+			logged.Inc()
+		}
+		return nil
+	}))))
 }
 
 // exportYielding exports whether bulk purchases give way to accepting.
@@ -93,7 +110,7 @@ func (w *worker) jobWorkers() *river.Workers {
 
 func (w *worker) newRiver() (*river.Client[pgx.Tx], error) {
 	cfg := w.riverConfig()
-	cfg.Workers = w.jobWorkers()
+	cfg.Workers, cfg.Logger = w.jobWorkers(), w.riverLogger()
 	w.driver = riverpatch.New(w.riverPool, w.outbox.FetchJobs)
 	client, err := river.NewClient(w.driver, cfg)
 	if err != nil {

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/zap/zaptest"
 
@@ -42,6 +43,7 @@ func TestEveryProcessHasANameOfItsOwn(t *testing.T) {
 	w.riverPool, w.buyer, w.searcher = db, buyer, box.NewSearcher(nil)
 	names := map[string]bool{}
 	for range 3 {
+		w.registry = prometheus.NewRegistry()
 		client, err := w.newRiver()
 		require.NoError(t, err)
 		names[client.ID()] = true

@@ -179,18 +179,8 @@ func (w *worker) open(ctx context.Context, carriers *catalog.Catalog, getenv fun
 	return err
 }
 
-// register stores an account's spend limit, and exports whether its carrier is down.
+// register stores an account's spend limit.
 func (w *worker) register(ctx context.Context, name string, s catalog.Settings) error {
-	w.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{
-		Name:        "waybill_breaker_open",
-		Help:        "1 while the carrier is down: its purchases keep failing or it is over its doubt budget.",
-		ConstLabels: prometheus.Labels{"carrier": name},
-	}, func() float64 {
-		if down, _ := w.outbox.CarrierDown(name); down {
-			return 1
-		}
-		return 0
-	}))
 	if err := w.outbox.Accounts().Register(ctx, name, s.DailySpendLimitCents); err != nil {
 		return err
 	}

@@ -122,7 +122,7 @@ var rules = []rule{
 	},
 	{
 		packages: "internal/operations/fleet",
-		allow:    "carrier carrier/catalog internal/contract/connector internal/operations/accountid internal/platform/command internal/platform/loop",
+		allow:    "carrier carrier/catalog internal/contract/connector internal/operations/accountid internal/platform/command internal/platform/loop internal/platform/monitor",
 		why:      "processes are compared by their configuration alone",
 	},
 	{

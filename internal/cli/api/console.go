@@ -44,7 +44,7 @@ func (c serveCommand) mountConsole(
 		Books:    cfg.Books, Entries: entries, KeyTTL: c.KeyTTL,
 		Sessions: session.Store{DB: pool}, Lookups: records.Store{DB: pool}, Records: records.Store{DB: reports},
 		Waves:  wave.Service{DB: reports, Printer: cfg.Printer},
-		Logger: cfg.Logger.Named("console"), Now: p.Now,
+		Logger: cfg.Logger.Named("console"), Now: p.Now, Registry: cfg.Registry,
 	})
 	server.Handler = web.Mount(server.Handler)
 	ctx, cancel := context.WithCancel(p.Ctx)

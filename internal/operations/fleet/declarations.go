@@ -10,12 +10,11 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/promauto"
 	"go.uber.org/zap"
 
 	"waybill/internal/contract/connector"
 	"waybill/internal/platform/loop"
+	"waybill/internal/platform/monitor"
 )
 
 const (
@@ -30,21 +29,20 @@ const (
 // follower keeps one account's declaration current, and shares it with the other processes through the database.
 type follower struct {
 	account     connector.Account
+	name        string
 	fingerprint string
 	db          *pgxpool.Pool
 	logger      *zap.Logger
-	healthy     prometheus.Gauge
+	status      *monitor.Log
+	healthy     *monitor.Gauge
 
-	seen    []byte // the declaration that was last logged
-	problem string // the problem that was last logged
+	seen []byte // the declaration that was last logged
 }
 
 // followConnectors starts a follower for each account of kind http, and waits briefly for their first requests.
 func (m *Member) followConnectors(ctx context.Context) {
-	healthy := promauto.With(m.cfg.Registry).NewGaugeVec(prometheus.GaugeOpts{
-		Name: "waybill_connector_healthy",
-		Help: "1 if the account's connector returned a valid declaration that fits carriers.yaml when it was last asked, and otherwise 0.",
-	}, []string{"carrier"})
+	healthy := monitor.NewGauge(m.cfg.Registry, "waybill_connector_healthy",
+		"1 if the account's connector returned a valid declaration that fits carriers.yaml when it was last asked, and otherwise 0.", "carrier")
 	first, cancel := context.WithTimeout(ctx, declareWait)
 	defer cancel()
 	var started sync.WaitGroup
@@ -54,9 +52,10 @@ func (m *Member) followConnectors(ctx context.Context) {
 		if !ok {
 			continue
 		}
+		logger := m.cfg.Logger.With(zap.String("carrier", id.Name))
 		f := &follower{
-			account: account, fingerprint: id.Fingerprint, db: m.cfg.DB,
-			logger: m.cfg.Logger.With(zap.String("carrier", id.Name)), healthy: healthy.WithLabelValues(id.Name),
+			account: account, name: id.Name, fingerprint: id.Fingerprint, db: m.cfg.DB, logger: logger, healthy: healthy,
+			status: monitor.NewLog(logger, "the connector's declaration cannot be confirmed; trying again", "the connector is healthy again"),
 		}
 		started.Add(1)
 		m.running.Go(func() {
@@ -85,22 +84,11 @@ func (f *follower) update(ctx, asking context.Context) time.Duration {
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return declareEvery // The process is stopping.
 	}
+	f.healthy.SetBool(err == nil, f.name)
+	err = errors.Join(dbErr, err)
+	f.status.Report(err, zap.Bool("accepting_orders", f.account.Declared() != nil))
 	if err == nil {
-		f.healthy.Set(1)
-	} else {
-		f.healthy.Set(0)
-	}
-	if err = errors.Join(err, dbErr); err == nil {
-		if f.problem != "" {
-			f.logger.Info("the connector is healthy again")
-		}
-		f.problem = ""
 		return declareEvery
-	}
-	if err.Error() != f.problem {
-		f.problem = err.Error()
-		f.logger.Warn("the connector's declaration cannot be confirmed; trying again",
-			zap.Bool("accepting_orders", f.account.Declared() != nil), zap.Error(err))
 	}
 	return redeclareEvery
 }

@@ -13,7 +13,6 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/promauto"
 	"go.uber.org/zap"
 
 	"waybill/carrier"
@@ -21,6 +20,7 @@ import (
 	"waybill/internal/operations/accountid"
 	"waybill/internal/platform/command"
 	"waybill/internal/platform/loop"
+	"waybill/internal/platform/monitor"
 )
 
 const (
@@ -55,7 +55,7 @@ type Member struct {
 	cfg           Config
 	id            uuid.UUID
 	self          Process
-	disagreements *prometheus.GaugeVec
+	disagreements *monitor.Gauge
 
 	stop    func()
 	running sync.WaitGroup
@@ -77,9 +77,8 @@ func Join(ctx context.Context, cfg Config) (*Member, error) {
 	}
 	m.self = Configured(m.Carriers)
 	m.self.Program, m.self.Version, m.self.Host, m.self.DocumentStore = cfg.Program, command.Build(), host, location(cfg.DocumentStore)
-	m.disagreements = promauto.With(cfg.Registry).NewGaugeVec(prometheus.GaugeOpts{
-		Name: "waybill_config_disagreements", Help: "Settings that differ between the running APIs and workers, by subject.",
-	}, []string{"subject"})
+	m.disagreements = monitor.NewGauge(cfg.Registry, "waybill_config_disagreements",
+		"Settings that differ between the running APIs and workers, by subject.", "subject")
 	if _, err := cfg.DB.Exec(ctx, `DELETE FROM processes WHERE seen_at < now() - interval '1 day'`); err != nil {
 		return nil, fmt.Errorf("deleting the records of dead processes: %w", err)
 	}
@@ -114,12 +113,13 @@ func location(store string) string {
 	return u.Scheme + "://" + u.Host + strings.TrimRight(u.Path, "/")
 }
 
+// run repeats the heartbeat. The alert ServiceDown selects this task by its name.
 func (m *Member) run(ctx context.Context) {
-	for loop.Sleep(ctx, beatEvery) == nil {
-		if err := m.beat(ctx); err != nil && ctx.Err() == nil {
-			m.cfg.Logger.Warn("the heartbeat was not stored; trying again", zap.Error(err))
-		}
-	}
+	log := monitor.NewLog(m.cfg.Logger, "the heartbeat was not stored; trying again", "the heartbeat is being stored again")
+	_ = loop.Sleep(ctx, beatEvery) // Join has stored the first heartbeat. Run checks ctx.
+	monitor.Tasks{Log: log, Registry: m.cfg.Registry}.Run(ctx, "heartbeat", func(ctx context.Context) (time.Duration, error) {
+		return beatEvery, m.beat(ctx)
+	})
 }
 
 // beat records that the process is alive, and updates the metric.
@@ -143,7 +143,7 @@ func (m *Member) beat(ctx context.Context) error {
 		counts[d.Subject]++
 	}
 	for subject, n := range counts {
-		m.disagreements.WithLabelValues(string(subject)).Set(n)
+		m.disagreements.Set(n, string(subject))
 	}
 	return nil
 }

@@ -13,6 +13,7 @@ import (
 	"go.uber.org/zap"
 
 	"waybill/internal/platform/durable"
+	"waybill/internal/platform/monitor"
 )
 
 // trialTimeout limits a trial. It is longer than callers wait, because giving up costs a connection and
@@ -44,6 +45,7 @@ type Config struct {
 type Probe struct {
 	cfg     Config
 	sql     string
+	log     *monitor.Log
 	own     *pgxpool.Pool
 	start   func(func(context.Context))
 	stop    context.CancelFunc
@@ -51,7 +53,6 @@ type Probe struct {
 
 	mu      sync.Mutex
 	current *trial // nil unless one is in flight
-	failing bool
 }
 
 type trial struct {
@@ -71,6 +72,7 @@ func New(ctx context.Context, cfg Config) (*Probe, error) {
 	// The statements travel as one message, which leaves no transaction open if this process stalls.
 	p := &Probe{cfg: cfg, own: own, sql: fmt.Sprintf(`BEGIN ISOLATION LEVEL READ COMMITTED; %s;
 		UPDATE processes SET seen_at = seen_at WHERE process_id = '%s'; %s`, cfg.Needs.missingSQL(), cfg.Process, durable.Commit)}
+	p.log = monitor.NewLog(cfg.Logger, "not ready: orders cannot be committed", "ready again: orders can be committed")
 	ctx, p.stop = context.WithCancel(context.WithoutCancel(ctx))
 	p.start = func(run func(context.Context)) { p.running.Go(func() { run(ctx) }) }
 	return p, nil
@@ -92,7 +94,7 @@ func (p *Probe) Check(ctx context.Context) error {
 		err = t.err
 	case <-ctx.Done():
 	}
-	p.logChange(err)
+	p.log.Report(err) // The health routes do not show the cause.
 	return err
 }
 
@@ -144,17 +146,4 @@ func (p *Probe) acquire(ctx context.Context) (*pgxpool.Conn, error) {
 	}
 	// A server that refuses new connections may still commit orders on the existing ones.
 	return p.cfg.DB.Acquire(ctx)
-}
-
-// logChange logs the cause once, because the health routes do not show it.
-func (p *Probe) logChange(err error) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	switch {
-	case err != nil && !p.failing:
-		p.cfg.Logger.Warn("not ready: orders cannot be committed", zap.Error(err))
-	case err == nil && p.failing:
-		p.cfg.Logger.Info("ready again: orders can be committed")
-	}
-	p.failing = err != nil
 }

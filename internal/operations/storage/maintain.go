@@ -86,11 +86,7 @@ func (s *Stores) reportAll(records []record, question string) {
 
 // report exports a store's state, and logs it if it has changed.
 func (s *Stores) report(location string, state State) {
-	if gauge := s.metrics.owned.WithLabelValues(location); state == Owner {
-		gauge.Set(1)
-	} else {
-		gauge.Set(0)
-	}
+	s.metrics.owned.SetBool(state == Owner, location)
 	if last, _ := s.logged.Swap(location, state); last == state {
 		return
 	}

@@ -7,13 +7,14 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 	"go.uber.org/zap"
+
+	"waybill/internal/platform/monitor"
 )
 
 type metrics struct {
 	missing prometheus.Counter
 
-	// The gauges are vectors, so that a process that never sets them exports nothing.
-	owned, queued, oldest *prometheus.GaugeVec
+	owned, queued, oldest *monitor.Gauge
 }
 
 func newMetrics(reg prometheus.Registerer) *metrics {
@@ -23,18 +24,10 @@ func newMetrics(reg prometheus.Registerer) *metrics {
 			Name: "waybill_documents_missing_total",
 			Help: "Reads of a document whose object is missing from object storage or does not match its checksum.",
 		}),
-		owned: with.NewGaugeVec(prometheus.GaugeOpts{
-			Name: "waybill_document_store_owned",
-			Help: "1 while this database has proved that it owns the store. At 0, nothing is uploaded to it or deleted from it.",
-		}, []string{"store"}),
-		queued: with.NewGaugeVec(prometheus.GaugeOpts{
-			Name: "waybill_document_deletions_queued",
-			Help: "Objects that wait to be deleted from object storage.",
-		}, nil),
-		oldest: with.NewGaugeVec(prometheus.GaugeOpts{
-			Name: "waybill_oldest_document_deletion_seconds",
-			Help: "Age of the oldest queued deletion of an object.",
-		}, nil),
+		owned: monitor.NewGauge(reg, "waybill_document_store_owned",
+			"1 while this database has proved that it owns the store. At 0, nothing is uploaded to it or deleted from it.", "store"),
+		queued: monitor.NewGauge(reg, "waybill_document_deletions_queued", "Objects that wait to be deleted from object storage."),
+		oldest: monitor.NewGauge(reg, "waybill_oldest_document_deletion_seconds", "Age of the oldest queued deletion of an object."),
 	}
 }
 
@@ -55,7 +48,7 @@ func (s *Stores) Gauge(ctx context.Context) error {
 	).Scan(&queued, &oldest); err != nil {
 		return fmt.Errorf("measuring the deletion queue: %w", err)
 	}
-	s.metrics.queued.WithLabelValues().Set(queued)
-	s.metrics.oldest.WithLabelValues().Set(oldest)
+	s.metrics.queued.Set(queued)
+	s.metrics.oldest.Set(oldest)
 	return nil
 }

@@ -11,6 +11,8 @@ import (
 
 	"github.com/jackc/pgx/v5/pgconn"
 	"go.uber.org/zap"
+
+	"waybill/internal/platform/monitor"
 )
 
 // startupRetry is the pause between connection attempts.
@@ -37,7 +39,7 @@ func (s Startup) Start(ctx context.Context, db Database, adminAddr string, logge
 		return err
 	}
 	defer func() { _ = admin.server.Close() }()
-	err = s.await(ctx, db, logger.With(zap.Stringer("admin_addr", admin.Addr)))
+	err = s.await(ctx, db, monitor.Throttle(logger).With(zap.Stringer("admin_addr", admin.Addr)))
 	if ctx.Err() != nil {
 		return nil
 	}

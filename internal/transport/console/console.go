@@ -11,6 +11,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"go.uber.org/zap"
 
 	"waybill/caller"
@@ -19,7 +20,7 @@ import (
 	"waybill/internal/order"
 	"waybill/internal/order/wave"
 	"waybill/internal/platform/connlimit"
-	"waybill/internal/platform/loop"
+	"waybill/internal/platform/monitor"
 	"waybill/internal/records"
 	"waybill/internal/settlement"
 	"waybill/internal/transport/console/session"
@@ -52,6 +53,8 @@ type Config struct {
 	Records, Lookups records.Store
 	Logger           *zap.Logger
 	Now              func() time.Time
+	// Registry gets the metrics of the periodic tasks. It may be nil.
+	Registry prometheus.Registerer
 }
 
 // Console is the web console.
@@ -199,22 +202,19 @@ func (c *Console) Mount(next http.Handler) http.Handler {
 // Sweep deletes expired sessions and uploads, and fills the search index, until ctx ends.
 func (c *Console) Sweep(ctx context.Context) {
 	var indexing sync.WaitGroup
-	indexing.Go(func() { c.repeat(ctx, "filling the search index failed", c.Records.Index) })
-	c.repeat(ctx, "deleting expired sessions failed", func(ctx context.Context) (time.Duration, error) {
+	indexing.Go(func() { c.repeat(ctx, "filling the search index", c.Records.Index) })
+	c.repeat(ctx, "deleting expired sessions", func(ctx context.Context) (time.Duration, error) {
 		return 5 * time.Minute, c.Sessions.Sweep(ctx)
 	})
 	indexing.Wait()
 }
 
 // repeat runs a task, which returns the time to rest, until ctx ends.
-func (c *Console) repeat(ctx context.Context, failure string, task func(context.Context) (time.Duration, error)) {
-	loop.Run(ctx, func() time.Duration {
+func (c *Console) repeat(ctx context.Context, name string, task func(context.Context) (time.Duration, error)) {
+	tasks := monitor.Tasks{Log: monitor.NewLog(c.Logger, name+" failed", name+" works again"), Registry: c.Registry}
+	tasks.Run(ctx, name, func(ctx context.Context) (time.Duration, error) {
 		turn, cancel := context.WithTimeout(connlimit.With(ctx, connlimit.Slow, "console housekeeping"), pageTimeout)
-		rest, err := task(turn)
-		cancel()
-		if err != nil && ctx.Err() == nil {
-			c.Logger.Warn(failure, zap.Error(err))
-		}
-		return rest
+		defer cancel()
+		return task(turn)
 	})
 }

@@ -16,6 +16,7 @@ import (
 
 	"waybill/internal/platform/bykey"
 	"waybill/internal/platform/loop"
+	"waybill/internal/platform/monitor"
 	"waybill/internal/platform/notify"
 )
 
@@ -64,13 +65,17 @@ func (d Driver) Watch(ctx context.Context, listen bool, logger *zap.Logger) {
 }
 
 func (w *watcher) listen(ctx context.Context, logger *zap.Logger) {
+	log := monitor.NewLog(logger, "listening for new jobs; polling meanwhile", "listening for new jobs again")
 	loop.Run(ctx, func() time.Duration {
 		err := notify.Listen(ctx, w.db, notify.JobsChannel, func(listening bool) {
 			w.listening.Store(listening)
 			w.stir()
+			if listening {
+				log.Report(nil)
+			}
 		}, w.wake)
 		if ctx.Err() == nil {
-			logger.Warn("listening for new jobs; polling meanwhile", zap.Error(err))
+			log.Report(err)
 		}
 		return relistenAfter
 	})

@@ -31,6 +31,7 @@ import (
 	"waybill/internal/platform/columns"
 	"waybill/internal/platform/groupcommit"
 	"waybill/internal/platform/loop"
+	"waybill/internal/platform/monitor"
 	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/txn"
@@ -74,6 +75,9 @@ type Config struct {
 	Faults accountstate.Recorder
 	Logger *zap.Logger
 	Now    func() time.Time
+
+	// Down is set for each served account in each round.
+	Down *monitor.Gauge
 
 	// Refresh is how long an account's state is cached for work that needs no budget.
 	Refresh time.Duration

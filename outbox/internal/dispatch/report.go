@@ -39,12 +39,13 @@ type Report struct {
 func (p *Permit) Done(ctx context.Context, r Report) {
 	ctx = context.WithoutCancel(ctx)
 	d, v := p.d, r.Verdict
+	if p.refused.Load() && r.Result.Outcome == carrier.NotBought {
+		v = policy.NoVerdict
+	}
+	d.view(p.account.Name).status.observe(r, v, d.cfg.Now())
 	d.recordFaults(ctx, p.account, r)
 	if !r.SentAt.IsZero() {
 		d.finishPurchase(d.cfg.Now().Sub(r.SentAt))
-	}
-	if p.refused.Load() && r.Result.Outcome == carrier.NotBought {
-		v = policy.NoVerdict
 	}
 	if v == policy.Sold {
 		p.noteSale(r)

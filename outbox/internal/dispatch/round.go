@@ -10,10 +10,10 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
-	"go.uber.org/zap"
 
 	"waybill/internal/platform/columns"
 	"waybill/internal/platform/loop"
+	"waybill/internal/platform/monitor"
 	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/dispatch/policy"
 )
@@ -34,11 +34,15 @@ const (
 )
 
 func (d *Dispatcher) run(ctx context.Context) {
+	log := monitor.NewLog(d.cfg.Logger, "parked work was not dispatched; trying again", "parked work is being dispatched again")
 	for {
 		wait, err := d.Round(ctx)
+		if ctx.Err() != nil {
+			return
+		}
+		log.Report(err)
 		nudged := d.nudged
-		if err != nil && ctx.Err() == nil {
-			d.cfg.Logger.Warn("parked work was not dispatched; trying again", zap.Error(err))
+		if err != nil {
 			wait, nudged = idleRound, nil
 		}
 		if loop.Sleep(ctx, busyRound) != nil {
@@ -72,11 +76,14 @@ func (d *Dispatcher) Round(ctx context.Context) (time.Duration, error) {
 		return 0, err
 	}
 	for _, a := range accounts {
-		d.view(a.Name).latest.Store(sv.accounts[a.Name])
-		if sv.accounts[a.Name].faultEnded {
+		v, s := d.view(a.Name), sv.accounts[a.Name]
+		v.latest.Store(s)
+		v.status.report(s, d.cfg.Now())
+		d.cfg.Down.SetBool(s.InOutage(s.now), a.Name)
+		if s.faultEnded {
 			err = errors.Join(err, d.cfg.Faults.ClearEnded(ctx, a.Name))
 		}
-		if s := sv.accounts[a.Name]; d.view(a.Name).sales.Load() > 0 || s.Described != s.describe() {
+		if v.sales.Load() > 0 || s.Described != s.describe() {
 			err = errors.Join(err, d.observe(ctx, a, func(*Session, *state) {}))
 		}
 	}

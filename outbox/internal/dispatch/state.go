@@ -133,6 +133,7 @@ type view struct {
 	unstored unstoredSales
 
 	credits credits
+	status  *statusLog
 
 	// latest is the most recent state. It must not be modified.
 	latest atomic.Pointer[state]
@@ -150,7 +151,7 @@ func (d *Dispatcher) view(name string) *view {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.views[name] == nil {
-		d.views[name] = &view{quoting: make(chan struct{}, 1)}
+		d.views[name] = &view{quoting: make(chan struct{}, 1), status: newStatusLog(d.cfg.Logger, name)}
 	}
 	return d.views[name]
 }

@@ -19,6 +19,7 @@ import (
 	"waybill/internal/platform/bykey"
 	"waybill/internal/platform/columns"
 	"waybill/internal/platform/groupcommit"
+	"waybill/internal/platform/monitor"
 	"waybill/outbox/internal/txn"
 )
 
@@ -67,6 +68,7 @@ type Store struct {
 
 // NewStore starts a Store whose transactions run on ctx.
 func NewStore(ctx context.Context, cfg Config) *Store {
+	cfg.Logger = monitor.Throttle(cfg.Logger)
 	s := &Store{Config: cfg}
 	s.saving = groupcommit.NewWeighed(ctx, cfg.Batch, func(u update) int { return document.Size(u.files) }, s.saveAll)
 	return s

@@ -12,10 +12,10 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"waybill/internal/contract/shippable"
 	"waybill/internal/platform/bykey"
+	"waybill/internal/platform/monitor"
 	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/fetch"
 	"waybill/outbox/internal/labelid"
@@ -24,9 +24,9 @@ import (
 
 // Gauges are the metrics that are computed from the database.
 type Gauges struct {
-	Intents, Voids, Replaced, AccountState, Spend        *prometheus.GaugeVec
-	LeftToPerson, OldestPending, Undocumented, Discarded prometheus.Gauge
-	Waiting, Reserved, Removed                           *prometheus.GaugeVec
+	Intents, Voids, Replaced, AccountState, Spend        *monitor.Gauge
+	LeftToPerson, OldestPending, Undocumented, Discarded *monitor.Gauge
+	Waiting, Reserved, Removed, OldestAtAccount          *monitor.Gauge
 
 	handover handoverGauges
 
@@ -40,10 +40,9 @@ type Gauges struct {
 
 // NewGauges registers the gauges.
 func NewGauges(reg prometheus.Registerer) *Gauges {
-	vec := func(name, help string, labels ...string) *prometheus.GaugeVec {
-		return promauto.With(reg).NewGaugeVec(prometheus.GaugeOpts{Name: name, Help: help}, labels)
+	vec := func(name, help string, labels ...string) *monitor.Gauge {
+		return monitor.NewGauge(reg, name, help, labels...)
 	}
-	gauge := func(name, help string) prometheus.Gauge { return vec(name, help).WithLabelValues() }
 	return &Gauges{
 		handover: newHandoverGauges(vec),
 
@@ -58,11 +57,13 @@ func NewGauges(reg prometheus.Registerer) *Gauges {
 			"Estimated price of the calls in flight and in doubt at an account with a spend limit, in minor units.", "carrier"),
 		Waiting: vec("waybill_account_waiting", "Purchases and other requests that are waiting for an account.", "carrier"),
 		Removed: vec("waybill_removed_account_work", "Open work of an account that no running worker has configured, by kind.", "carrier", "kind"),
-		Discarded: gauge("waybill_discarded_labels_unvoided",
+		Discarded: vec("waybill_discarded_labels_unvoided",
 			"Labels of the last seven days that were charged for a rejected intent and could not be voided."),
-		LeftToPerson:  gauge("waybill_intents_left_to_person", "Intents in doubt that need manual review."),
-		OldestPending: gauge("waybill_oldest_pending_seconds", "Age of the oldest pending intent."),
-		Undocumented: gauge("waybill_labels_without_document",
+		LeftToPerson:  vec("waybill_intents_left_to_person", "Intents in doubt that need manual review."),
+		OldestPending: vec("waybill_oldest_pending_seconds", "Age of the oldest pending intent."),
+		OldestAtAccount: vec("waybill_account_oldest_pending_seconds",
+			"Age of each account's oldest pending intent, if that is among the 1,000 oldest of all accounts, and otherwise 0.", "carrier"),
+		Undocumented: vec("waybill_labels_without_document",
 			"Labels that are not void and have no document, if they are from the last seven days or it is still being fetched."),
 	}
 }
@@ -110,29 +111,50 @@ func (g *Gauges) Update(ctx context.Context, db *pgxpool.Pool) error {
 		return fmt.Errorf("counting unfinished intents: %w", err)
 	}
 	g.Pending.Store(pending)
-	g.Intents.WithLabelValues("pending").Set(float64(pending))
-	g.Intents.WithLabelValues("in_doubt").Set(float64(doubtful))
+	g.Intents.Set(float64(pending), "pending")
+	g.Intents.Set(float64(doubtful), "in_doubt")
 	g.LeftToPerson.Set(float64(left))
 	g.Discarded.Set(float64(discarded))
 	g.OldestPending.Set(oldest)
 	g.Undocumented.Set(float64(undocumented))
-	g.Voids.WithLabelValues("requested").Set(float64(voiding))
-	g.Voids.WithLabelValues("in_doubt").Set(float64(voidsInDoubt))
-	return errors.Join(g.updateReplaced(ctx, db), g.updateAccounts(ctx, db), g.updateWaiting(ctx, db), g.updateRemoved(ctx, db),
-		g.handover.update(ctx, db))
+	g.Voids.Set(float64(voiding), "requested")
+	g.Voids.Set(float64(voidsInDoubt), "in_doubt")
+	return errors.Join(g.updateOldest(ctx, db), g.updateAccounts(ctx, db), g.updateWaiting(ctx, db), g.updateRemoved(ctx, db),
+		g.updateReplaced(ctx, db), g.handover.update(ctx, db))
+}
+
+// updateOldest reads only the head of the backlog, where an order that is not being bought ends up.
+func (g *Gauges) updateOldest(ctx context.Context, db *pgxpool.Pool) error {
+	rows, _ := bykey.DB{Pool: db}.Query(ctx, `
+		WITH oldest AS MATERIALIZED (
+			SELECT i.carrier, k.created_at
+			FROM (SELECT caller_id, idem_key, created_at FROM idempotency_keys WHERE expires_at IS NULL ORDER BY created_at) AS k
+			CROSS JOIN LATERAL (
+				SELECT carrier, settled_by FROM label_intents WHERE (caller_id, idem_key) = (k.caller_id, k.idem_key) LIMIT 1
+			) AS i
+			WHERE i.settled_by IS NULL
+			ORDER BY k.created_at LIMIT 1000
+		)
+		SELECT carrier, coalesce(extract(epoch FROM now() - min(oldest.created_at)), 0)::float8
+		FROM carrier_accounts LEFT JOIN oldest USING (carrier) GROUP BY carrier`)
+	var name string
+	var age float64
+	if _, err := pgx.ForEachRow(rows, []any{&name, &age}, func() error {
+		g.OldestAtAccount.Set(age, name)
+		return nil
+	}); err != nil {
+		return fmt.Errorf("finding each account's oldest pending intent: %w", err)
+	}
+	return nil
 }
 
 func (g *Gauges) updateAccounts(ctx context.Context, db *pgxpool.Pool) error {
 	accounts, err := accountstate.Store{DB: db}.List(ctx)
 	for _, a := range accounts {
-		g.Spend.WithLabelValues(a.Carrier).Set(float64(a.SpentTodayCents))
-		g.Reserved.WithLabelValues(a.Carrier).Set(float64(a.ReservedCents))
+		g.Spend.Set(float64(a.SpentTodayCents), a.Carrier)
+		g.Reserved.Set(float64(a.ReservedCents), a.Carrier)
 		for _, state := range accountstate.States {
-			value := 0.0
-			if state == a.State {
-				value = 1
-			}
-			g.AccountState.WithLabelValues(a.Carrier, string(state)).Set(value)
+			g.AccountState.SetBool(state == a.State, a.Carrier, string(state))
 		}
 	}
 	return err
@@ -155,7 +177,7 @@ func (g *Gauges) updateRemoved(ctx context.Context, db *pgxpool.Pool) error {
 		for kind, n := range map[string]int64{
 			"order": a.Orders, "in_doubt": a.InDoubt, "search": a.Searches, "void": a.Voids, "download": a.Downloads,
 		} {
-			g.Removed.WithLabelValues(a.Carrier, kind).Set(float64(n))
+			g.Removed.Set(float64(n), a.Carrier, kind)
 		}
 	}
 	return nil
@@ -168,7 +190,7 @@ func (g *Gauges) updateWaiting(ctx context.Context, db *pgxpool.Pool) error {
 	var name string
 	var n, total int64
 	if _, err := pgx.ForEachRow(rows, []any{&name, &n}, func() error {
-		g.Waiting.WithLabelValues(name).Set(float64(n))
+		g.Waiting.Set(float64(n), name)
 		total += n
 		return nil
 	}); err != nil {
@@ -193,7 +215,7 @@ func (g *Gauges) updateReplaced(ctx context.Context, db *pgxpool.Pool) error {
 	var state string
 	var n int64
 	if _, err := pgx.ForEachRow(rows, []any{&state, &n}, func() error {
-		g.Replaced.WithLabelValues(state).Set(float64(n))
+		g.Replaced.Set(float64(n), state)
 		return nil
 	}); err != nil {
 		return fmt.Errorf("counting replaced labels: %w", err)

@@ -6,18 +6,18 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
-	"github.com/prometheus/client_golang/prometheus"
 
 	"waybill/internal/platform/bykey"
+	"waybill/internal/platform/monitor"
 )
 
 // handoverGauges describe the manifests and the tracking of each account.
 type handoverGauges struct {
-	batches, oldest                       *prometheus.GaugeVec
-	requests, failures, overdue, expiring *prometheus.GaugeVec
+	batches, oldest                       *monitor.Gauge
+	requests, failures, overdue, expiring *monitor.Gauge
 }
 
-func newHandoverGauges(vec func(name, help string, labels ...string) *prometheus.GaugeVec) handoverGauges {
+func newHandoverGauges(vec func(name, help string, labels ...string) *monitor.Gauge) handoverGauges {
 	return handoverGauges{
 		batches: vec("waybill_manifest_batches",
 			"Manifest batches that are pending, that have failed in the last hour, or that went into doubt in the last day.", "carrier", "state"),
@@ -65,14 +65,14 @@ func (g handoverGauges) update(ctx context.Context, db *pgxpool.Pool) error {
 	var pending, failed, inDoubt, requests, failures, overdue, expiring int64
 	var oldest float64
 	if _, err := pgx.ForEachRow(rows, []any{&name, &pending, &failed, &inDoubt, &oldest, &requests, &failures, &overdue, &expiring}, func() error {
-		g.batches.WithLabelValues(name, "pending").Set(float64(pending))
-		g.batches.WithLabelValues(name, "failed").Set(float64(failed))
-		g.batches.WithLabelValues(name, "in_doubt").Set(float64(inDoubt))
-		g.oldest.WithLabelValues(name).Set(oldest)
-		g.requests.WithLabelValues(name).Set(float64(requests))
-		g.failures.WithLabelValues(name).Set(float64(failures))
-		g.overdue.WithLabelValues(name).Set(float64(overdue))
-		g.expiring.WithLabelValues(name).Set(float64(expiring))
+		g.batches.Set(float64(pending), name, "pending")
+		g.batches.Set(float64(failed), name, "failed")
+		g.batches.Set(float64(inDoubt), name, "in_doubt")
+		g.oldest.Set(oldest, name)
+		g.requests.Set(float64(requests), name)
+		g.failures.Set(float64(failures), name)
+		g.overdue.Set(float64(overdue), name)
+		g.expiring.Set(float64(expiring), name)
 		return nil
 	}); err != nil {
 		return fmt.Errorf("counting manifests and tracked labels: %w", err)

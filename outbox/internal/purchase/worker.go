@@ -16,6 +16,7 @@ import (
 	"waybill/internal/platform/tracing"
 	"waybill/outbox/internal/intent"
 	"waybill/outbox/internal/jobs"
+	"waybill/outbox/internal/machine"
 )
 
 // Job is a purchase job. It only says that an intent may need work, so a repeated or late job is harmless.
@@ -41,7 +42,8 @@ func (s *Service) NewWorker(accounts map[string]Account) (*Worker, error) {
 				"shorten the timeout or lengthen the lease", name, a.Timeout, Margin(lease), lease)
 		}
 		w.busy[name] = new(atomic.Int64)
-		// An alert on the counter's increase needs the series to exist before the first warning.
+		// An alert on a counter's increase needs the series to exist before the first event.
+		s.cfg.Metrics.Ended.WithLabelValues(name, string(machine.Purchased), "")
 		s.cfg.Metrics.Warnings.WithLabelValues(name, carrier.WarningDutiesNotPrepaid)
 		s.cfg.Metrics.Warnings.WithLabelValues(name, carrier.WarningFormsNotRecovered)
 		s.cfg.Metrics.Warnings.WithLabelValues(name, carrier.WarningUnknownDocument)

@@ -12,6 +12,7 @@ import (
 	"go.uber.org/zap"
 
 	"waybill/internal/platform/loop"
+	"waybill/internal/platform/monitor"
 )
 
 // Config configures a Hub whose waiters receive a T.
@@ -120,6 +121,7 @@ func (h *Hub[T]) schedule(id uuid.UUID) {
 }
 
 func (h *Hub[T]) dispatch(ctx context.Context) {
+	log := monitor.NewLog(h.cfg.Logger, "reading awaited answers", "awaited results can be read again")
 	for {
 		select {
 		case <-ctx.Done():
@@ -131,10 +133,10 @@ func (h *Hub[T]) dispatch(ctx context.Context) {
 			continue
 		}
 		answers, err := h.cfg.Read(ctx, ids)
+		if ctx.Err() == nil {
+			log.Report(err, zap.Int("intents", len(ids)))
+		}
 		if err != nil {
-			if ctx.Err() == nil {
-				h.cfg.Logger.Warn("reading awaited answers", zap.Int("intents", len(ids)), zap.Error(err))
-			}
 			h.reschedule(ids)
 			continue
 		}

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/google/uuid"
-	"go.uber.org/zap"
 
 	"waybill/internal/platform/loop"
+	"waybill/internal/platform/monitor"
 	"waybill/internal/platform/notify"
 )
 
@@ -45,14 +45,19 @@ func ParsePayload(payload string) []uuid.UUID {
 
 // listen receives notifications on a dedicated connection and reconnects after errors.
 func (h *Hub[T]) listen(ctx context.Context) {
+	log := monitor.NewLog(h.cfg.Logger, "listening for intents that end; polling meanwhile", "notifications of finished intents work again")
 	loop.Run(ctx, func() time.Duration {
-		if err := h.listenOnce(ctx); ctx.Err() == nil {
-			h.cfg.Logger.Warn("listening for intents that end; polling meanwhile", zap.Error(err))
+		if err := h.listenOnce(ctx, func() { log.Report(nil) }); ctx.Err() == nil {
+			log.Report(err)
 		}
 		return h.cfg.Poll
 	})
 }
 
-func (h *Hub[T]) listenOnce(ctx context.Context) error {
-	return notify.Listen(ctx, h.cfg.DB, Channel, h.setListening, func(payload string) { h.notified(ParsePayload(payload)) })
+func (h *Hub[T]) listenOnce(ctx context.Context, connected func()) error {
+	return notify.Listen(ctx, h.cfg.DB, Channel, func(listening bool) {
+		if h.setListening(listening); listening {
+			connected()
+		}
+	}, func(payload string) { h.notified(ParsePayload(payload)) })
 }

@@ -15,7 +15,7 @@ func Rehearse(ctx context.Context, db *pgxpool.Pool) error {
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	failed := make(chan error, 1)
-	h.running.Go(func() { failed <- h.listenOnce(ctx) })
+	h.running.Go(func() { failed <- h.listenOnce(ctx, func() {}) })
 	ticker := time.NewTicker(5 * time.Millisecond)
 	defer ticker.Stop()
 	for {

@@ -1,0 +1,67 @@
+package dispatch
+
+import (
+	"fmt"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"go.uber.org/goleak"
+	"go.uber.org/zap"
+	"go.uber.org/zap/zaptest/observer"
+
+	"waybill/carrier"
+	"waybill/outbox/internal/dispatch/policy"
+)
+
+func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+
+func TestStatusLogReportsChanges(t *testing.T) {
+	t.Parallel()
+	const down, paused, recovered = "carrier_down: not_sent: connection refused", "paused", "<nil>"
+	for name, tt := range map[string]struct {
+		// second returns the verdict on this worker's call in each second, and may change the account as others would.
+		second func(n int, s *state) policy.Verdict
+		want   []string
+	}{
+		"OneOrderFailsFor150Seconds": {func(n int, _ *state) policy.Verdict {
+			return map[bool]policy.Verdict{true: policy.Failed, false: policy.Sold}[n < 150]
+		}, []string{down, down, down, recovered}},
+		"EveryOtherCallFails": {func(n int, _ *state) policy.Verdict { return []policy.Verdict{policy.Failed, policy.Sold}[n%2] }, nil},
+		"OrdersAreRefused":    {func(int, *state) policy.Verdict { return policy.Refused }, nil},
+		"NoOrderFollowsTheFailures": {func(n int, _ *state) policy.Verdict {
+			return map[bool]policy.Verdict{true: policy.Failed}[n < 10]
+		}, []string{down}},
+		"AnotherWorkerSells": {func(n int, s *state) policy.Verdict {
+			s.Observe(policy.Sold, 1, s.now)
+			return map[bool]policy.Verdict{true: policy.Failed}[n < 30 && n%3 == 0]
+		}, []string{down, recovered}},
+		"Pause": {func(n int, s *state) policy.Verdict {
+			s.Paused = n < 90
+			return policy.NoVerdict
+		}, []string{paused, paused, recovered}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			synctest.Test(t, func(t *testing.T) {
+				core, logs := observer.New(zap.InfoLevel)
+				log, s := newStatusLog(zap.New(core), "ups"), &state{}
+				r := Report{Result: carrier.Result{Code: "not_sent", Message: "12 Elm Street", TransportError: "connection refused"}}
+				for n := range 600 {
+					s.now = <-time.After(time.Second)
+					verdict := tt.second(n, s)
+					log.observe(r, verdict, s.now)
+					s.ObserveOrder(1, r.Traits, verdict, s.now)
+					log.report(s, s.now)
+				}
+				var got []string
+				for _, line := range logs.All() {
+					got = append(got, fmt.Sprint(line.ContextMap()["error"]))
+				}
+				require.Equal(t, tt.want, got)
+				require.NotContains(t, fmt.Sprint(logs.All()), "Elm")
+			})
+		})
+	}
+}
