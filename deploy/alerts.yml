@@ -1,7 +1,9 @@
 # Prometheus alerts. Severity "page" needs action now, and "ticket" within a working day.
 # One outage pages once: an alert for a symptom stays quiet while another alert pages for its cause.
+# A gauge that a process cannot refresh disappears. ServiceDown and TaskFailing then report that process or task.
 groups:
   - name: labels
+    interval: 15s
     rules:
       - alert: LabelLeftToPerson
         expr: max(waybill_intents_left_to_person) > 0
@@ -18,25 +20,26 @@ groups:
           runbook_url: docs/operators/runbook.md#an-intent-in-doubt
           summary: "Intents have been in doubt for 30 minutes. Check that carrier lookups succeed."
       - alert: LabelsWaiting
-        # Ten minutes let a short outage end by itself. A wave that waits for an account which is selling is not a fault.
-        # The "absent" covers orders that wait for no account, as when all workers are outdated.
+        # An account has had work for minutes, and has sold nothing. A wave that waits for an account which is selling is not a fault.
+        # The queue's median finds an account whose orders are younger than another account's wave.
+        # The "absent" covers old orders that wait for no account, as when all workers are outdated.
         # An account that was paused for OrdersRejected gets half an hour to be fixed.
         # After an outage that has paged under another name, the backlog gets ten minutes to clear.
         expr: >-
-          max(waybill_oldest_pending_seconds) > 600
+          max(waybill_oldest_pending_seconds) > 150
           and on () (
-            max_over_time(waybill_account_waiting[3m]) > 0
+            (waybill_account_oldest_pending_seconds > 150 or quantile_over_time(0.5, waybill_account_waiting[3m]) > 0)
               unless on (carrier) rate(waybill_intents_ended_total{state="purchased"}[3m]) > 0
               unless on (carrier) ALERTS{alertname=~"AccountOutOfFunds|AccountBadCredentials|AccountSpendLimit"}
               unless on (carrier) max_over_time(ALERTS{alertname="OrdersRejected"}[30m])
-            or absent(max_over_time(waybill_account_waiting[3m]) > 0)
+            or max(waybill_oldest_pending_seconds) > 600 and absent(max_over_time(waybill_account_waiting[3m]) > 0)
           )
           unless on () max_over_time(ALERTS{alertname=~"CommitsLost|RequestsRefused|ServiceDown", severity="page", alertstate="firing"}[10m])
         for: 1m
         labels: {severity: page}
         annotations:
           runbook_url: docs/operators/runbook.md#labelswaiting
-          summary: "Orders have waited for {{ $value | humanizeDuration }} and are not being bought. For the cause, run: waybill accounts list"
+          summary: "Orders have waited for {{ $value | humanizeDuration }} and are not being bought. For the cause, read the workers' warnings, and run: waybill doctor"
       - alert: LabelsWaiting
         expr: max(waybill_oldest_pending_seconds) > 3600
         labels: {severity: ticket}
@@ -149,23 +152,47 @@ groups:
         annotations:
           runbook_url: docs/operators/runbook.md#commitslost
           summary: "The database may be a copy or may have lost commits, so all orders wait. Run waybill recovery status."
+      - record: waybill:disconnected_seconds
+        # A process cannot write to the database, or a worker cannot read the backlog, on which LabelsWaiting depends.
+        expr: >-
+          waybill_task_overdue_seconds{task="heartbeat"} > 60
+          or waybill_task_overdue_seconds{task="gauge"} > 60 unless on (job, instance) waybill_oldest_pending_seconds
       - alert: ServiceDown
-        # Most other alerts depend on gauges that only workers export.
-        expr: absent(up{job="api"} == 1) or absent(up{job="worker"} == 1)
+        expr: >-
+          absent(up{job="api"} == 1 unless on (job, instance) waybill:disconnected_seconds)
+          or absent(up{job="worker"} == 1 unless on (job, instance) waybill:disconnected_seconds)
         for: 1m
         labels: {severity: page}
         annotations:
           runbook_url: docs/operators/runbook.md#servicedown
-          summary: "No API is running, or no worker is. Read the process's log, and run: waybill doctor"
+          summary: "All APIs or all workers have stopped, or cannot use the database. Read the warnings in their logs, and run: waybill doctor"
       - alert: ServiceDown
-        expr: up{job=~"api|worker"} == 0 and on (job) up{job=~"api|worker"} == 1
+        expr: >-
+          (up{job=~"api|worker"} == 0 or up{job=~"api|worker"} and on (job, instance) waybill:disconnected_seconds)
+          and on (job) (up{job=~"api|worker"} == 1 unless on (job, instance) waybill:disconnected_seconds)
         for: 10m
         labels: {severity: ticket}
         annotations:
           runbook_url: docs/operators/runbook.md#processes
-          summary: "{{ $labels.job }} {{ $labels.instance }} is down. The other instances are doing its work."
+          summary: "{{ $labels.job }} {{ $labels.instance }} has stopped, or cannot use the database. The other instances are doing its work."
+      - alert: TaskFailing
+        # River's own tasks report only their errors. The checks of the database run at each scrape, and omit their gauges if they fail.
+        expr: >-
+          max by (job, task) (
+            (
+              waybill_task_overdue_seconds > 180
+              or label_replace(increase(waybill_job_queue_errors_total[3m]) > 0, "task", "job queue", "", "")
+              or label_replace(waybill_db_clock_steps_total unless waybill_db_invalid_indexes, "task", "check the database", "", "")
+            ) unless on (job, instance) waybill:disconnected_seconds
+          )
+        for: 10m
+        labels: {severity: ticket}
+        annotations:
+          runbook_url: docs/operators/runbook.md#processes
+          summary: 'The {{ $labels.job }} task "{{ $labels.task }}" keeps failing, or hangs. The warnings in the log give the cause.'
 
   - name: accounts
+    interval: 15s
     rules:
       - alert: AccountOutOfFunds
         expr: max by (carrier) (waybill_account_state{state="out_of_funds"}) > 0
@@ -284,11 +311,14 @@ groups:
           summary: "{{ $value }} unused {{ $labels.carrier }} labels lose their refund within three days. Void them."
 
   - name: load
+    interval: 15s
     rules:
       - alert: RequestsRefused
         # "for" is longer than the range, so that a failover or a burst that has ended does not page.
-        expr: sum(rate(waybill_requests_total{code="503"}[2m])) > 0.01 * sum(rate(waybill_requests_total[2m]))
-        for: 4m
+        expr: >-
+          sum(rate(waybill_requests_total{code="503"}[2m])) > 0.01 * sum(rate(waybill_requests_total[2m]))
+          unless on () (waybill:disconnected_seconds and on () ALERTS{alertname="ServiceDown", severity="page", alertstate="firing"})
+        for: 3m30s
         labels: {severity: page}
         annotations:
           runbook_url: docs/operators/runbook.md#requestsrefused

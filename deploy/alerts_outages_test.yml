@@ -3,15 +3,15 @@
 rule_files: [alerts.yml]
 evaluation_interval: 1m
 tests:
-  - name: a carrier is down for eight minutes
+  - name: a carrier is down for three minutes
     interval: 1m
     input_series:
       - {series: 'up{job="api"}', values: 1x60}
       - {series: 'up{job="worker"}', values: 1x60}
-      - {series: 'waybill_oldest_pending_seconds', values: 0+60x8 0x52}
-      - {series: 'waybill_account_waiting{carrier="ups"}', values: 5x8 0x52}
+      - {series: 'waybill_oldest_pending_seconds', values: 0+60x3 0x57}
+      - {series: 'waybill_account_waiting{carrier="ups"}', values: 5x3 0x57}
       - {series: 'waybill_intents_left_to_person', values: 5x60}
-      - {series: 'waybill_oldest_pending_manifest_seconds{carrier="ups"}', values: 0+60x8 0x52}
+      - {series: 'waybill_oldest_pending_manifest_seconds{carrier="ups"}', values: 0+60x3 0x57}
     promql_expr_test:
       - eval_time: 59m
         expr: &pages count by (alertname) (max_over_time(ALERTS{severity="page", alertstate="firing"}[1h]))
@@ -166,3 +166,42 @@ tests:
       - eval_time: 59m
         expr: *pages
         exp_samples: [{labels: '{alertname="ServiceDown"}', value: 1}]
+  - name: one order fails at a quiet account while a wave moves at another
+    interval: 1m
+    input_series:
+      - {series: 'up{job="api"}', values: 1x60}
+      - {series: 'up{job="worker"}', values: 1x60}
+      - {series: 'waybill_oldest_pending_seconds', values: 0+60x60}
+      - {series: 'waybill_account_oldest_pending_seconds{carrier="usps"}', values: 0+60x60}
+      - {series: 'waybill_account_waiting{carrier="usps"}', values: 900x60}
+      - {series: 'waybill_intents_ended_total{carrier="usps",state="purchased"}', values: 0+100x60}
+      - {series: 'waybill_account_oldest_pending_seconds{carrier="ups"}', values: 0+60x60}
+    promql_expr_test:
+      - eval_time: 5m
+        expr: *pages
+        exp_samples: [{labels: '{alertname="LabelsWaiting"}', value: 1}]
+  - name: a void waits briefly at a quiet account while a wave moves at another
+    interval: 1m
+    input_series:
+      - {series: 'up{job="api"}', values: 1x60}
+      - {series: 'up{job="worker"}', values: 1x60}
+      - {series: 'waybill_oldest_pending_seconds', values: 0+60x60}
+      - {series: 'waybill_account_oldest_pending_seconds{carrier="usps"}', values: 0+60x60}
+      - {series: 'waybill_account_waiting{carrier="usps"}', values: 900x60}
+      - {series: 'waybill_intents_ended_total{carrier="usps",state="purchased"}', values: 0+100x60}
+      - {series: 'waybill_account_waiting{carrier="ups"}', values: 0x20 1 0x39}
+    promql_expr_test:
+      - eval_time: 59m
+        expr: *pages
+        exp_samples: []
+  - name: the backlog is measured, but another gauge fails
+    interval: 1m
+    input_series:
+      - {series: 'up{job="api"}', values: 1x60}
+      - {series: 'up{job="worker"}', values: 1x60}
+      - {series: 'waybill_task_overdue_seconds{job="worker",task="gauge"}', values: 0+60x60}
+      - {series: 'waybill_oldest_pending_seconds{job="worker"}', values: 0x60}
+    promql_expr_test:
+      - eval_time: 59m
+        expr: *pages
+        exp_samples: []

@@ -146,6 +146,28 @@ tests:
       - {series: 'up{job="worker",instance="b"}', values: 1x10 0x90}
     promql_expr_test:
       - {eval_time: 90m, expr: 'count(ALERTS{alertname="ServiceDown", alertstate="firing", severity="ticket", instance="b"})', exp_samples: [{value: 1}]}
+  - name: TaskFailing
+    interval: 1m
+    input_series:
+      - {series: 'waybill_task_overdue_seconds{task="sweep"}', values: 0x10 0+60x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="TaskFailing"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="TaskFailing", alertstate="firing", task="sweep"})', exp_samples: [{value: 1}]}
+  - name: TaskFailing in the job queue
+    interval: 1m
+    input_series:
+      - {series: 'waybill_job_queue_errors_total', values: 0x10 0+1x90}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="TaskFailing"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="TaskFailing", alertstate="firing", task="job queue"})', exp_samples: [{value: 1}]}
+  - name: TaskFailing without the gauges of the database
+    interval: 1m
+    input_series:
+      - {series: 'waybill_db_clock_steps_total', values: 0x100}
+      - {series: 'waybill_db_invalid_indexes', values: 0x10 stale}
+    promql_expr_test:
+      - {eval_time: 10m, expr: 'ALERTS{alertname="TaskFailing"}', exp_samples: []}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="TaskFailing", alertstate="firing", task="check the database"})', exp_samples: [{value: 1}]}
   - name: AccountOutOfFunds
     interval: 1m
     input_series:

@@ -1,0 +1,202 @@
+//go:build compat
+
+package compat
+
+import (
+	"cmp"
+	"flag"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+	"github.com/tidwall/gjson"
+
+	"waybill/internal/platform/daemon"
+	"waybill/test/rig"
+	"waybill/test/seaweed"
+)
+
+const (
+	pageWithin = 5 * time.Minute
+
+	// An idle worker without Postgres may write maxLines in linesPeriod.
+	maxLines    = 300
+	linesPeriod = 10 * time.Minute
+)
+
+var faultLasts = flag.Duration("signals.duration", pageWithin, "how long each fault of TestDrillsSignals lasts")
+
+// incident is an event, and the signals that it must cause.
+type incident struct {
+	name string
+
+	// begin causes the event. It returns the repair, if one is needed.
+	begin func(*watched) (repair func())
+
+	// page is the only alert that may page. ticket is one of the tickets. Without either, no alert may fire.
+	page, ticket string
+
+	// cause matches the first warning of the worker, or of the API. doctor matches the report of doctor.
+	cause, apiCause, doctor string
+
+	// recovery is the log message that follows the repair.
+	recovery string
+
+	// orders is the number of orders that arrive during the event, one after each scrape.
+	orders int
+
+	account            kind
+	previous, useStore bool
+}
+
+// steady is more orders than a drill has scrapes.
+const steady = 1000
+
+const (
+	taskRecovered    = "housekeeping works again"
+	accountRecovered = "the account is selling again"
+	timedOut         = `timeout|deadline exceeded`
+)
+
+func incidents() []incident {
+	easypost := kinds[2]
+	return []incident{
+		{
+			name: "WorkersRefused", begin: (*watched).lockOutWorkers, orders: 3,
+			page: "ServiceDown", cause: `SQLSTATE (57P01|28000)`, doctor: `FAIL .*no worker is connected`, recovery: taskRecovered,
+		},
+		{
+			name: "WorkersGetNoResponse", begin: func(w *watched) func() { return w.silence(w.workerRoute) }, orders: 3,
+			page: "ServiceDown", cause: timedOut, doctor: `FAIL .*no worker is connected`, recovery: taskRecovered,
+		},
+		// A load balancer sends no request to an API that is not ready.
+		{name: "APIsRefused", begin: (*watched).lockOutAPIs, page: "ServiceDown", apiCause: `SQLSTATE (57P01|28000)`},
+		{name: "APIsGetNoResponse", begin: func(w *watched) func() { return w.silence(w.apiRoute) }, orders: steady, page: "ServiceDown", apiCause: timedOut},
+		{name: "PostgresStopped", begin: (*watched).stopPostgres, page: "ServiceDown", doctor: `FAIL .*connection refused`, recovery: taskRecovered},
+		{name: "ReadOnly", begin: (*watched).makeReadOnly, orders: steady, page: "ServiceDown", cause: `read-only`, doctor: `FAIL .*read-only`, recovery: taskRecovered},
+		{name: "TransactionLocksLabels", begin: forget(`LOCK labels IN SHARE MODE`), account: easypost, orders: 3, page: "LabelsWaiting", doctor: `locks: .*'psql'`},
+		{name: "TransactionLocksAccount", begin: forget(`SELECT FROM dispatch_accounts FOR UPDATE`), account: upsKind, orders: steady, page: "LabelsWaiting", doctor: `locks: .*'psql'`},
+		{name: "TransactionBlocksReads", begin: forget(`LOCK labels`), orders: steady, page: "ServiceDown", doctor: `locks: .*'psql'`},
+		{name: "CarrierRefusesConnections", begin: (*watched).stopCarrier, orders: steady, page: "LabelsWaiting", cause: `connection refused`, recovery: accountRecovered},
+		{name: "CarrierUntrusted", begin: (*watched).replaceCertificate, account: easypost, orders: 1, page: "LabelsWaiting", cause: `x509: `, recovery: accountRecovered},
+		{name: "CarrierRefusesCredentials", begin: (*watched).revokeCredentials, orders: 3, page: "AccountBadCredentials", cause: `bad_credentials`, recovery: accountRecovered},
+
+		{name: "DocumentStoreDown", begin: (*watched).stopStore, useStore: true, orders: steady, ticket: "TaskFailing", cause: `connection refused|object storage failed`, recovery: taskRecovered},
+		{name: "TaskFails", begin: (*watched).breakSweep, orders: steady, ticket: "TaskFailing", cause: `"task":"sweep".*no deletes`, recovery: taskRecovered},
+		{name: "NightlyRunStops", begin: (*watched).missNightlyRun, ticket: "ReconciliationStale"},
+		{name: "OneWorkerOfTwo", begin: (*watched).breakOneWorker, orders: steady, ticket: "ServiceDown"},
+
+		{name: "Failover", begin: (*watched).failOver, orders: steady},
+		{name: "RollingUpgrade", begin: (*watched).rollOut, previous: true, orders: steady},
+		{name: "NightWithoutOrders", begin: func(w *watched) func() { w.reconcile(); return nil }},
+	}
+}
+
+// TestDrillsSignals stops work in each way, and evaluates the shipped alert rules on the metrics of the real processes.
+// The incidents mostly wait, so they all run at once, whatever the value of -parallel.
+func TestDrillsSignals(t *testing.T) {
+	t.Parallel()
+	s3 := seaweed.Start(t)
+	var running sync.WaitGroup
+	var installing sync.Mutex // Simultaneous installations would starve the other drills.
+	for _, c := range incidents() {
+		running.Go(func() {
+			t.Run(c.name, func(t *testing.T) {
+				c.account = cmp.Or(c.account, simKind)
+				w := func() *watched {
+					installing.Lock()
+					defer installing.Unlock()
+					return newWatched(t, c, s3)
+				}()
+				c.play(t, w)
+			})
+		})
+	}
+	running.Wait()
+}
+
+func (c incident) play(t *testing.T, w *watched) {
+	api, worker := w.running[0], w.running[1]
+	metrics := &recording{began: time.Now(), series: map[string]map[int]float64{}}
+	w.finish(c.account.order(1), http.StatusCreated)
+	metrics.scrape(t.Context(), w.running)
+	w.finish(c.account.order(2), http.StatusCreated) // A sale just before the fault delays the page most.
+	apiLog, workerLog := logFrom(t, api), logFrom(t, worker)
+	repair := c.begin(w)
+
+	var ordering sync.WaitGroup
+	var lines []int
+	orders, ticks := 2, time.Tick(scrapeEvery)
+	for elapsed := scrapeEvery; elapsed <= *faultLasts; elapsed += scrapeEvery {
+		if orders-2 < c.orders {
+			orders++
+			url, o := w.url+"/v1/labels", c.account.order(orders)
+			ordering.Go(func() { _ = expectSuccess(t.Context(), http.MethodPost, url, w.key, o) }) // It is repeated after the repair.
+		}
+		<-ticks
+		metrics.scrape(t.Context(), w.running)
+		lines = append(lines, len(workerLog()))
+		if step := w.later[elapsed]; step != nil {
+			step()
+		}
+	}
+
+	fired := metrics.alerts(t)
+	t.Logf("%s: alerts: %v; lines in the worker's log: %d; its first warning: %s", c.name, fired, len(workerLog()), firstWarning(workerLog()))
+	require.ElementsMatch(t, strings.Fields(c.page), slices.Collect(maps.Keys(fired["page"])))
+	require.LessOrEqual(t, fired["page"][c.page], pageWithin)
+	if c.ticket != "" {
+		require.Contains(t, fired["ticket"], c.ticket)
+	} else if c.page == "" {
+		require.Empty(t, fired["ticket"])
+	}
+	require.Regexp(t, c.cause, firstWarning(workerLog()))
+	require.Regexp(t, c.apiCause, firstWarning(apiLog()))
+	require.NotContains(t, rig.Log(t, worker), carrierText)
+	if c.page == "ServiceDown" && c.orders != steady {
+		require.LessOrEqual(t, linesInPeriod(lines), maxLines, "%s", workerLog())
+		require.NotContains(t, metricsPage(t.Context(), api), "waybill_oldest_pending_seconds", "an API never measures this gauge")
+	}
+	if c.doctor != "" {
+		report, _ := w.launcher(current).Run(t.Context(), "waybill", "doctor")
+		require.Regexp(t, c.doctor, report)
+	}
+
+	afterRepair := logFrom(t, worker)
+	if repair != nil {
+		repair()
+	}
+	ordering.Wait()
+	for id := 1; id <= orders; id++ {
+		w.await("every order is bought", func() bool { return w.post(c.account.order(id)).status == http.StatusCreated })
+	}
+	require.Len(t, w.sim.charged(), orders)
+	w.await("the log reports the recovery", func() bool { return strings.Contains(strings.Join(afterRepair(), ""), c.recovery) })
+}
+
+// logFrom returns a function that lists the lines that a program logs from now on.
+func logFrom(t *testing.T, p *daemon.Program) func() []string {
+	start := len(rig.Log(t, p))
+	return func() []string { return slices.Collect(strings.Lines(rig.Log(t, p)[start:])) }
+}
+
+func firstWarning(lines []string) string {
+	for _, line := range lines {
+		if level := gjson.Get(line, "level").Str; level == "warn" || level == "error" {
+			return line
+		}
+	}
+	return ""
+}
+
+// linesInPeriod takes the length of a log at each scrape, and extends it to linesPeriod at the rate of its second half.
+func linesInPeriod(lengths []int) int {
+	n := len(lengths)
+	total, remaining := lengths[n-1], int(linesPeriod/scrapeEvery)-n
+	return total + (total-lengths[n-1-n/2])*remaining/(n/2)
+}
