@@ -97,6 +97,11 @@ func Ensure(ctx context.Context, log io.Writer, program, debian string) (string,
 // Ensure returns the path that find reports, installing the package if necessary. Without root, it unpacks a Debian
 // package instead, so find must also look in [Package.UnpackedBin]. If it can do neither, the error gives the command to run.
 func (p Package) Ensure(ctx context.Context, log io.Writer, find func() (string, bool)) (string, error) {
+	// The search takes the lock too, because a package's programs appear before its installation is complete.
+	unlock, lockErr := lockInstall()
+	if lockErr == nil {
+		defer unlock()
+	}
 	if path, ok := find(); ok {
 		return path, nil
 	}
@@ -107,15 +112,10 @@ func (p Package) Ensure(ctx context.Context, log io.Writer, find func() (string,
 	if !ok || !m.usable() {
 		return "", p.missing()
 	}
-	unlock, err := lockInstall()
-	if err != nil {
-		return "", err
+	if lockErr != nil {
+		return "", lockErr
 	}
-	defer unlock()
-	// The lock's previous holder may have installed it.
-	if path, ok := find(); ok {
-		return path, nil
-	}
+	var err error
 	if m.permitted() {
 		err = m.install(ctx, p.What, log)
 	} else if err = p.unpack(ctx, log); err != nil {
