@@ -19,13 +19,10 @@ include make/tools.mk
 # Tests have small heaps. By default they would spend about 25% of their CPU time collecting garbage.
 LESS_GC := GOGC=400
 
-# Property tests try the same cases on every run. RAPID_SEED=0 takes a random seed.
-RAPID_SEED ?= 1
-
-# GOTEST runs tests uncached on a private Postgres, and ends with a count.
-TEST_RUNNER = RAPID_SEED=$(RAPID_SEED) $(LESS_GC) $(WITH_POSTGRES) $(GOTESTSUM) --format-hide-empty-pkg --hide-summary=skipped
+# GOTEST runs tests uncached on a private Postgres, and ends with a count. The empty -skip includes the long tests.
+TEST_RUNNER = $(LESS_GC) $(WITH_POSTGRES) $(GOTESTSUM) --format-hide-empty-pkg --hide-summary=skipped
 GOTEST_FLAGS := -count=1 -vet=off -timeout=30m
-GOTEST = $(TEST_RUNNER) -- $(GOTEST_FLAGS)
+GOTEST = $(TEST_RUNNER) -- $(GOTEST_FLAGS) -skip=
 
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
@@ -59,15 +56,11 @@ clean: ## Remove build output and the state of make run
 
 PACKAGES ?= ./...
 
-# make test skips exactly the tests that make test-long runs, unless TESTFLAGS selects tests with -run.
-LONG := $(shell grep '^Test' test/long-tests.txt | paste -sd '|' -)
-SKIP_LONG = $(if $(findstring -run,$(TESTFLAGS)),,-skip='^($(LONG))$$')
-
 # The slowest packages start first, so that none is left to run alone at the end.
 SLOWEST := ./outbox ./test/e2e ./internal/cli/reconcile ./internal/transport/console ./internal/transport/httpapi
 test: test-tools ## Run the quick tier: all packages and end-to-end tests (PACKAGES=, TESTFLAGS=)
-	@$(if $(SKIP_LONG),QUICK_TIER=1) $(TEST_RUNNER) --raw-command -- scripts/test-packages '$(PACKAGES:./...=$(SLOWEST) ./...)' \
-		$(GOTEST_FLAGS) -shuffle=on $(SKIP_LONG) $(TESTFLAGS)
+	@$(TEST_RUNNER) --raw-command -- scripts/test-packages '$(PACKAGES:./...=$(SLOWEST) ./...)' \
+		$(GOTEST_FLAGS) -shuffle=on $(TESTFLAGS)
 
 SUITES := test-race test-crash test-long compat drills conformance objects test-reconcile test-browser \
 	test-deploy test-install ha test-archive test-kafka day bench

@@ -3,10 +3,8 @@ package caller
 import (
 	"testing"
 
-	"go.uber.org/goleak"
-
+	"waybill/test"
 	"waybill/test/testdb"
 )
 
-// TestMain fails if a test leaves a goroutine behind.
-func TestMain(m *testing.M) { goleak.VerifyTestMain(testdb.Lending{M: m}) }
+func TestMain(m *testing.M) { test.Main(testdb.Lending{M: m}) }

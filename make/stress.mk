@@ -1,7 +1,7 @@
 ##@ On demand
 
 crash: bin/dev ## Run the full crash matrix; required after a change to the purchase path
-	$(LESS_GC) $(WITH_POSTGRES) go test -tags faultinject ./test/crash -count=1 -v -timeout 3h -args -full
+	$(LESS_GC) $(WITH_POSTGRES) go test -tags faultinject ./test/crash -skip= -count=1 -v -timeout 3h -args -full
 	$(WITH_POSTGRES) go test -tags faultinject ./test/e2e -run '^TestEveryPointKillsTheProcess$$' -count=1 -v -timeout 20m
 
 # SEED=0 takes a seed from the clock. DURATION=0 is the short run. RACE= turns the race detector off.

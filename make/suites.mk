@@ -13,6 +13,7 @@ test-race: test-tools c-compiler ## Run the concurrent packages under the race d
 test-crash: test-tools ## Run the short crash matrix
 	$(GOTEST) -tags faultinject -shuffle=on ./test/crash ./internal/platform/fault $(TESTFLAGS)
 
+LONG := $(shell grep '^Test' test/long-tests.txt | paste -sd '|' -)
 LONG_PACKAGES = $(sort $(dir $(shell grep -rlE --include='*_test.go' '^func ($(LONG))\>' .)))
 
 # make test-race includes the long tests of its packages.
@@ -62,7 +63,7 @@ test-deploy: build test-tools $(KUBERNETES) $(PROMETHEUS) ## Test the alerts, an
 
 test-install: $(GRPC_TOOLS) ## Install from a clone and the .deb, then run the demo and the manual's examples (Debian)
 	scripts/need curl curl jq jq npm npm openssl openssl python3 python3 zsh zsh
-	PATH="$$PATH:$(GRPC_TOOLS)/bin" go test -tags install -count=1 -timeout 20m ./test/install $(TESTFLAGS)
+	PATH="$$PATH:$(GRPC_TOOLS)/bin" go test -tags install -skip= -count=1 -timeout 20m ./test/install $(TESTFLAGS)
 
 FAULTS ?= 21
 ha: ## Fail over a Patroni cluster under load (Linux; FAULTS=21, or 3 in make test-all)

@@ -18,13 +18,13 @@ import (
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/rivertype"
 	"github.com/stretchr/testify/require"
-	"go.uber.org/goleak"
 	"go.uber.org/zap/zaptest"
 
 	"waybill/carrier"
 	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/intent"
 	"waybill/outbox/internal/purchase"
+	"waybill/test"
 	"waybill/test/testdb"
 )
 
@@ -33,7 +33,7 @@ func TestMain(m *testing.M) {
 	if err := flag.Set("rapid.checks", "25"); err != nil {
 		panic(err)
 	}
-	goleak.VerifyTestMain(testdb.Lending{M: m})
+	test.Main(testdb.Lending{M: m})
 }
 
 // testBundle is an outbox on a database of its own, and a carrier that does as it is told.

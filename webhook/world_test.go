@@ -18,16 +18,16 @@ import (
 	"github.com/riverqueue/river/rivertype"
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 	"github.com/stretchr/testify/require"
-	"go.uber.org/goleak"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest"
 
 	"waybill/carrier"
 	"waybill/outbox"
+	"waybill/test"
 	"waybill/test/testdb"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(testdb.Lending{M: m}) }
+func TestMain(m *testing.M) { test.Main(testdb.Lending{M: m}) }
 
 // shop is a carrier that sells everything it is asked for, and voids it too.
 type shop struct{}

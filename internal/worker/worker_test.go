@@ -13,17 +13,17 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
-	"go.uber.org/goleak"
 	"go.uber.org/zap/zaptest"
 
 	"waybill/carrier/sim/simserver"
 	"waybill/internal/platform/command"
 	"waybill/outbox"
+	"waybill/test"
 	"waybill/test/testdb"
 	"waybill/test/testsim"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { test.Main(m) }
 
 func TestSettingsAreRefusedBeforeAnythingIsOpened(t *testing.T) {
 	t.Parallel()

@@ -7,14 +7,14 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-	"go.uber.org/goleak"
 
 	"waybill/carrier"
 	"waybill/carrier/sim/simbench"
+	"waybill/test"
 	"waybill/test/accounts"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { test.Main(m) }
 
 func eachKind(t *testing.T, test func(t *testing.T, set *accounts.Set, kind string)) {
 	t.Helper()

@@ -12,12 +12,12 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-	"go.uber.org/goleak"
 
 	"waybill/carrier"
 	"waybill/carrier/catalog"
 	"waybill/carrier/sim/simserver"
 	"waybill/internal/platform/daemon"
+	"waybill/test"
 	"waybill/test/rig"
 )
 
@@ -27,7 +27,7 @@ const (
 	apiKey  = "TEST_the-carrier-key"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { test.Main(m) }
 
 // chain is the example connector between Waybill's adapter and a simulator.
 type chain struct {

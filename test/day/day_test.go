@@ -16,10 +16,10 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-	"go.uber.org/goleak"
 	"golang.org/x/sync/errgroup"
 
 	"waybill/internal/platform/loop"
+	"waybill/test"
 	"waybill/test/day/chart"
 	"waybill/test/day/promise"
 	"waybill/test/day/record"
@@ -33,7 +33,7 @@ var (
 	output    = flag.String("day.out", "../../run/day", "directory in which each seed gets a directory of results")
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { test.Main(m) }
 
 // activities run concurrently. Each has its own random numbers, so adding one does not change the others.
 var activities = map[string]func(*activity) error{

@@ -11,35 +11,27 @@ import (
 	"strings"
 	"testing"
 
-	"go.uber.org/goleak"
-
+	"waybill/test"
 	"waybill/test/rig"
 )
 
 // binaries is the folder of the programs under test, built once for all tests.
 var binaries string
 
-func TestMain(m *testing.M) { os.Exit(run(m)) }
-
-func run(m *testing.M) int {
+func TestMain(m *testing.M) {
 	rig.SetParallel(6)
 	flag.Parse()
 	if *allPooled {
 		if err := leaveOutUnpooled(); err != nil {
 			fmt.Fprintln(os.Stderr, "e2e:", err)
-			return 1
+			os.Exit(1)
 		}
 	}
 	if err := buildPrograms(); err != nil {
 		fmt.Fprintln(os.Stderr, "e2e:", err)
-		return 1
+		os.Exit(1)
 	}
-	code := m.Run()
-	if err := goleak.Find(); err != nil && code == 0 {
-		fmt.Fprintln(os.Stderr, "e2e: a test left a goroutine behind:", err)
-		return 1
-	}
-	return code
+	test.Main(m)
 }
 
 // buildPrograms keeps the programs under bin/, so that Go links them again only when their source has changed.

@@ -11,10 +11,11 @@ import (
 
 	"github.com/goccy/go-yaml"
 	"github.com/stretchr/testify/require"
-	"go.uber.org/goleak"
+
+	"waybill/test"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { test.Main(m) }
 
 const chart = "../../deploy/helm/waybill"
 

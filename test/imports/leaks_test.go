@@ -9,8 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 )
 
-// TestEveryPackageLooksForLeaks: a goroutine that outlives its test is one that outlives its stop, and
-// the package that has none today may have one tomorrow.
+// Besides checking for leaked goroutines, test.Main selects the quick tier and removes the private Postgres.
 func TestEveryPackageLooksForLeaks(t *testing.T) {
 	t.Parallel()
 	packages := list(t)
@@ -24,11 +23,11 @@ func TestEveryPackageLooksForLeaks(t *testing.T) {
 		for _, name := range tests {
 			text, err := os.ReadFile(name)
 			require.NoError(t, err)
-			looks = looks || strings.Contains(string(text), "\nfunc TestMain(") && strings.Contains(string(text), "goleak.")
+			looks = looks || strings.Contains(string(text), "\nfunc TestMain(") && strings.Contains(string(text), "test.Main(")
 		}
 		if !looks {
 			careless = append(careless, p.ImportPath)
 		}
 	}
-	require.Empty(t, careless, "each needs a TestMain with goleak.VerifyTestMain")
+	require.Empty(t, careless, "each needs a TestMain that calls test.Main, from waybill/test")
 }

@@ -15,14 +15,14 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-	"go.uber.org/goleak"
 
+	"waybill/test"
 	"waybill/test/rig"
 )
 
 func TestMain(m *testing.M) {
 	rig.SetParallel(5)
-	goleak.VerifyTestMain(m)
+	test.Main(m)
 }
 
 func TestInstalled(t *testing.T) {

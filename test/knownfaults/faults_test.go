@@ -10,10 +10,11 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-	"go.uber.org/goleak"
+
+	"waybill/test"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { test.Main(m) }
 
 var (
 	faultRow = regexp.MustCompile(`(?m)^\| ([A-H]\d+) \| (.+?) \| (.+?) \| (.+) \|$`)

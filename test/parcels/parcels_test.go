@@ -12,7 +12,6 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
-	"go.uber.org/goleak"
 	"go.uber.org/zap"
 
 	"waybill/document"
@@ -21,6 +20,7 @@ import (
 	"waybill/internal/order/wave"
 	"waybill/internal/records"
 	"waybill/outbox"
+	"waybill/test"
 	"waybill/test/testdb"
 )
 
@@ -32,7 +32,7 @@ var (
 // The sequences of a seed advance together, because they share waves and manifests.
 const sequences, rounds = 40, 14
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { test.Main(m) }
 
 func TestEveryReaderAgreesWithTheModel(t *testing.T) {
 	t.Parallel()

@@ -14,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/internal/platform/daemon"
+	"waybill/test"
 )
 
 // pgbouncerConfig has fewer server sessions than tests have connections, so that sessions are shared.
@@ -45,7 +46,7 @@ func PgBouncer(t testing.TB, databaseURL string) string {
 // PgBouncerWith is [PgBouncer] with settings that replace the defaults, such as "pool_mode = session".
 func PgBouncerWith(t testing.TB, databaseURL string, settings ...string) string {
 	t.Helper()
-	require.Empty(t, os.Getenv("QUICK_TIER"), "make test must not need PgBouncer: add this test to test/long-tests.txt")
+	require.False(t, test.Quick(), "the quick tier must not need PgBouncer: add this test to test/long-tests.txt")
 	ctx := t.Context()
 	path, err := daemon.Ensure(ctx, t.Output(), "pgbouncer", "pgbouncer")
 	require.NoError(t, err)

@@ -7,9 +7,9 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
-	"go.uber.org/goleak"
 
 	"waybill/internal/platform/pgcluster"
+	"waybill/test"
 	"waybill/test/pgrig"
 )
 
@@ -46,7 +46,7 @@ func TestPgBouncer(t *testing.T) {
 	require.Equal(t, "1", query(t, pooled, `SELECT 1::text`))
 }
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { test.Main(m) }
 
 func exec(t *testing.T, databaseURL, sql string) {
 	t.Helper()

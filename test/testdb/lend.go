@@ -21,7 +21,7 @@ const worthKeeping = 2000
 // Lending is a package's tests, whose databases go from one test to the next: New lends them. To make one, to connect
 // to it, and to plan each statement anew takes more time than most tests. It is for packages with hundreds of them:
 //
-//	func TestMain(m *testing.M) { goleak.VerifyTestMain(testdb.Lending{M: m}) }
+//	func TestMain(m *testing.M) { test.Main(testdb.Lending{M: m}) }
 //
 // A database comes back empty and as it was migrated, or it is dropped: a test may change its tables, fail, or leave
 // sessions behind, and the next one does not notice.

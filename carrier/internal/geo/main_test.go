@@ -3,7 +3,7 @@ package geo
 import (
 	"testing"
 
-	"go.uber.org/goleak"
+	"waybill/test"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { test.Main(m) }

@@ -10,7 +10,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
-	"go.uber.org/goleak"
+
+	"waybill/test"
 )
 
 // devEnv makes the test binary the program itself.
@@ -20,7 +21,7 @@ func TestMain(m *testing.M) {
 	if os.Getenv(devEnv) != "" {
 		Main()
 	}
-	goleak.VerifyTestMain(m)
+	test.Main(m)
 }
 
 // dev prepares the program with its arguments and no DATABASE_URL but the given one.

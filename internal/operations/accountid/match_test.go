@@ -5,13 +5,13 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-	"go.uber.org/goleak"
 	"golang.org/x/sync/errgroup"
 
+	"waybill/test"
 	"waybill/test/testdb"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(testdb.Lending{M: m}) }
+func TestMain(m *testing.M) { test.Main(testdb.Lending{M: m}) }
 
 // file parses accounts of the form NAME:NUMBER[/SETTINGS][@KIND][=ID].
 func file(text string) (accounts []Account) {

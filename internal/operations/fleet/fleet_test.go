@@ -7,15 +7,15 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/stretchr/testify/require"
-	"go.uber.org/goleak"
 	"go.uber.org/zap/zaptest"
 
 	"waybill/carrier/catalog"
+	"waybill/test"
 	"waybill/test/testdb"
 	"waybill/test/testfile"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(testdb.Lending{M: m}) }
+func TestMain(m *testing.M) { test.Main(testdb.Lending{M: m}) }
 
 func join(t *testing.T, db *pgxpool.Pool, program, settings, store string) *Member {
 	t.Helper()

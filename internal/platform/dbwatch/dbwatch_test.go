@@ -10,15 +10,15 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
-	"go.uber.org/goleak"
 
 	"waybill/internal/platform/pgcluster"
 	"waybill/migrations"
+	"waybill/test"
 	"waybill/test/pgrig"
 	"waybill/test/testdb"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { test.Main(m) }
 
 // scrape returns the values by name, without its prefix, and label.
 func scrape(t *testing.T, c *Collector) map[string]float64 {

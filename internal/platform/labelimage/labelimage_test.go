@@ -8,10 +8,11 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-	"go.uber.org/goleak"
+
+	"waybill/test"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { test.Main(m) }
 
 func paper(width, height int, ink ...image.Rectangle) *image.Gray {
 	img := &image.Gray{Pix: bytes.Repeat([]byte{white}, width*height), Stride: width, Rect: image.Rect(0, 0, width, height)}

@@ -13,9 +13,9 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
-	"go.uber.org/goleak"
 
 	"waybill/internal/platform/pgcluster"
+	"waybill/test"
 )
 
 // orphanEnv makes the test binary a program that starts a cluster and waits to be killed.
@@ -25,7 +25,7 @@ func TestMain(m *testing.M) {
 	if os.Getenv(orphanEnv) != "" {
 		becomeParent()
 	}
-	goleak.VerifyTestMain(m)
+	test.Main(m)
 }
 
 func becomeParent() {

@@ -3,9 +3,8 @@ package pressure
 import (
 	"testing"
 
-	"go.uber.org/goleak"
-
+	"waybill/test"
 	"waybill/test/testdb"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(testdb.Lending{M: m}) }
+func TestMain(m *testing.M) { test.Main(testdb.Lending{M: m}) }

@@ -14,12 +14,12 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
-	"go.uber.org/goleak"
 
 	"waybill/internal/contract/problem"
+	"waybill/test"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { test.Main(m) }
 
 // passedOn is the status of a request that the pages leave to the next handler.
 const passedOn = http.StatusTeapot

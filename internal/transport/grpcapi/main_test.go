@@ -13,7 +13,6 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
-	"go.uber.org/goleak"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
 	"google.golang.org/genproto/googleapis/rpc/errdetails"
@@ -32,11 +31,12 @@ import (
 	"waybill/internal/transport/grpcapi/waybillv1"
 	"waybill/internal/transport/httpapi"
 	"waybill/outbox"
+	"waybill/test"
 	"waybill/test/testdb"
 	"waybill/test/testfile"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(testdb.Lending{M: m}) }
+func TestMain(m *testing.M) { test.Main(testdb.Lending{M: m}) }
 
 const carriersYAML = `
 default_carrier: sim

@@ -3,10 +3,9 @@ package httpapi
 import (
 	"testing"
 
-	"go.uber.org/goleak"
-
+	"waybill/test"
 	"waybill/test/testdb"
 )
 
 // TestMain fails if a test leaves a goroutine behind, or if the contract documents an answer that none of them got.
-func TestMain(m *testing.M) { goleak.VerifyTestMain(testdb.Lending{M: contractTests{m}}) }
+func TestMain(m *testing.M) { test.Main(testdb.Lending{M: contractTests{m}}) }

@@ -15,19 +15,19 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
-	"go.uber.org/goleak"
 	"go.uber.org/zap/zaptest"
 
 	"waybill/internal/platform/groupcommit"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
+	"waybill/test"
 	"waybill/test/testdb"
 )
 
 // These tests control the batches. Package outbox tests accepting through its API.
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(testdb.Lending{M: m}) }
+func TestMain(m *testing.M) { test.Main(testdb.Lending{M: m}) }
 
 type testBundle struct {
 	t       *testing.T

@@ -8,12 +8,12 @@ import (
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/rivertype"
 	"github.com/stretchr/testify/require"
-	"go.uber.org/goleak"
 
 	"waybill/outbox/internal/jobs"
+	"waybill/test"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { test.Main(m) }
 
 // TestKindsAreStable pins what is stored with a job, because a worker must run the jobs of other releases.
 func TestKindsAreStable(t *testing.T) {

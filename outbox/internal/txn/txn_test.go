@@ -16,16 +16,16 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
-	"go.uber.org/goleak"
 
 	"waybill/document"
 	"waybill/internal/operations/archive"
 	"waybill/internal/operations/lineage"
 	"waybill/outbox/internal/txn"
+	"waybill/test"
 	"waybill/test/testdb"
 )
 
-func TestMain(m *testing.M) { goleak.VerifyTestMain(testdb.Lending{M: m}) }
+func TestMain(m *testing.M) { test.Main(testdb.Lending{M: m}) }
 
 // errUnknownType stands for a failure of the connection whose type no list of errors contains.
 var errUnknownType = errors.New("the link failed")

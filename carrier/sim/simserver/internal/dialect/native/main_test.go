@@ -3,8 +3,7 @@ package native
 import (
 	"testing"
 
-	"go.uber.org/goleak"
+	"waybill/test"
 )
 
-// TestMain fails if a test leaves a goroutine behind.
-func TestMain(m *testing.M) { goleak.VerifyTestMain(m) }
+func TestMain(m *testing.M) { test.Main(m) }
