@@ -5,6 +5,9 @@ import (
 	"testing"
 )
 
+// ServerURL returns the URL of the server that tests use.
+var ServerURL = serverURL
+
 // MakeAndDrop is what a test pays for its database.
 func MakeAndDrop(t testing.TB) error {
 	s := serverAt(serverURL(t))

@@ -2,8 +2,9 @@
 //
 // The first test of a server's life migrates a template; each test then gets a copy of it, which
 // costs a fraction of migrating, and is dropped when the test ends. Tests therefore share nothing
-// and run in parallel. The server is the one that WAYBILL_TEST_DATABASE_URL or DATABASE_URL names:
-// `make test` starts one. Only tests import this package.
+// and run in parallel. The server is the one that WAYBILL_TEST_DATABASE_URL or DATABASE_URL names.
+// `make test` starts one for all packages. If neither is set, the test program starts a private server
+// on first use. Only tests import this package.
 package testdb
 
 import (
@@ -13,6 +14,7 @@ import (
 	"net/url"
 	"os"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -22,6 +24,8 @@ import (
 
 	"waybill/internal/platform/dbconn"
 	"waybill/internal/platform/loop"
+	"waybill/internal/platform/pgcluster"
+	"waybill/test"
 )
 
 const (
@@ -127,10 +131,21 @@ func serverURL(t testing.TB) string {
 			return value
 		}
 	}
-	require.FailNow(t, "this test needs a Postgres server: run `make test`, "+
-		"or `go run ./cmd/dev postgres -- go test ./...` for some packages only")
-	return ""
+	server, err := privateServer()
+	require.NoError(t, err, "starting a private Postgres; to use another server, set WAYBILL_TEST_DATABASE_URL")
+	return server
 }
+
+// privateServer starts this program's own server, and returns its URL. If the program panics, times out or is killed,
+// the cluster's guard process removes the server.
+var privateServer = sync.OnceValues(func() (string, error) {
+	cluster, err := pgcluster.Start(context.Background(), pgcluster.Config{Log: os.Stderr}) //nolint:forbidigo // All tests share it.
+	if err != nil {
+		return "", err
+	}
+	test.AfterAll(cluster.Close)
+	return cluster.URL("postgres"), nil
+})
 
 func newName() string { return "waybill_test_" + strings.ToLower(rand.Text()) }
 

@@ -1,9 +1,7 @@
 package testdb_test
 
 import (
-	"cmp"
 	"net/url"
-	"os"
 	"testing"
 	"time"
 
@@ -68,7 +66,7 @@ func TestNoSessionIsLeft(t *testing.T) {
 		return n
 	}
 	t.Run("Test", func(t *testing.T) {
-		server, err := url.Parse(cmp.Or(os.Getenv("WAYBILL_TEST_DATABASE_URL"), os.Getenv("DATABASE_URL")))
+		server, err := url.Parse(testdb.ServerURL(t))
 		require.NoError(t, err)
 		settings := server.Query()
 		settings.Set("application_name", name)
