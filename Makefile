@@ -20,7 +20,7 @@ include make/tools.mk
 LESS_GC := GOGC=400
 
 # GOTEST runs tests uncached on a private Postgres, and ends with a count. The empty -skip includes the long tests.
-TEST_RUNNER = $(LESS_GC) $(WITH_POSTGRES) $(GOTESTSUM) --format-hide-empty-pkg --hide-summary=skipped
+TEST_RUNNER = $(LESS_GC) $(WITH_POSTGRES) $(GOTESTSUM) --format-hide-empty-pkg
 GOTEST_FLAGS := -count=1 -vet=off -timeout=30m
 GOTEST = $(TEST_RUNNER) -- $(GOTEST_FLAGS) -skip=
 
