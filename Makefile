@@ -82,7 +82,7 @@ vet: ## Run go vet
 LINT_BASE := d895741
 lint: $(LINT) $(PYTHON_LINT) ## Run the linters
 	$(LINT) run
-	$(LINT) run --new-from-rev=$(LINT_BASE) --build-tags=faultinject,overload,postgresfaults,size ./test/crash ./test/e2e ./internal/cli/reconcile
+	$(LINT) run --new-from-rev=$(LINT_BASE) --build-tags=faultinject,overload,postgresfaults,size ./test/crash ./test/e2e ./internal/cli/reconcile ./internal/platform/fault
 	cd bench && $(LINT) run --new-from-rev=$(LINT_BASE)
 	$(PYTHON_LINT)/bin/ruff check --no-cache examples/connector
 	$(PYTHON_LINT)/bin/ruff format --no-cache --diff examples/connector
