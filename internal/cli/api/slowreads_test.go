@@ -48,9 +48,18 @@ func listPaths(t *testing.T) []string {
 	return slices.DeleteFunc(paths, func(path string) bool { return strings.Contains(path, "{") || slices.Contains(readNothing, path) })
 }
 
-// startReads requests the paths in the background. The channel gets the path and status of each response.
-func (s *site) startReads(paths ...string) <-chan string {
-	ended := make(chan string, len(paths))
+// readTimeout is the shortest time after which the server cancels a blocked read.
+const readTimeout = 6 * time.Second
+
+type readResult struct {
+	path   string
+	status int
+	took   time.Duration
+}
+
+// startReads requests the paths in the background. The channel gets the result of each request.
+func (s *site) startReads(paths ...string) <-chan readResult {
+	ended := make(chan readResult, len(paths))
 	var reading sync.WaitGroup
 	s.t.Cleanup(reading.Wait)
 	for _, path := range paths {
@@ -59,9 +68,10 @@ func (s *site) startReads(paths ...string) <-chan string {
 		r.Header.Set("Authorization", "Bearer "+s.key)
 		r.AddCookie(s.cookie)
 		reading.Go(func() {
+			started := time.Now()
 			if got, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(r); err == nil {
 				got.Body.Close()
-				ended <- path + " " + got.Status
+				ended <- readResult{path, got.StatusCode, time.Since(started)}
 			}
 		})
 	}
@@ -105,16 +115,26 @@ func TestSlowReadsDelayOnlySlowReads(t *testing.T) {
 	succeed(s.console, "GET /orders/<order1>", "POST /labels/<label1>/hold seen=<revision>&why=w",
 		"POST /labels/<label1>/void seen=<revision>&why=w", "POST /orders/<order5>/cancel why=w")
 
-	var unlimited []string
+	var unlimited []readResult
 	for range len(waiting) {
 		unlimited = append(unlimited, <-waiting)
 	}
-	if len(page)+len(caller)+len(others) > 0 {
-		t.Skip("The machine is so slow that a blocked read has timed out, and has made room for the others.")
+	var timedOut []string
+	for _, blocked := range []<-chan readResult{page, caller, others} {
+		for range len(blocked) {
+			read := <-blocked
+			require.GreaterOrEqual(t, read.took, readTimeout, "%s ended before its timeout, with status %d", read.path, read.status)
+			require.Equal(t, http.StatusServiceUnavailable, read.status, "%s ended while its table was locked", read.path)
+			timedOut = append(timedOut, read.path)
+		}
+	}
+	if len(timedOut) > 0 {
+		t.Skipf("These blocked reads timed out, which freed their connections for the waiting reads: %s", timedOut)
 	}
 	require.Empty(t, unlimited, "these routes did not wait for a connection for slow reads")
 	require.NoError(t, lock.Rollback(t.Context()))
 	for range paths {
-		require.NotContains(t, <-waiting, " 500 ")
+		read := <-waiting
+		require.NotEqual(t, http.StatusInternalServerError, read.status, read.path)
 	}
 }
