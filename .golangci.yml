@@ -79,6 +79,9 @@ linters:
         - pattern: ^context\.(Background|TODO)$
           pkg: ^context$
           msg: take the caller's context; what must outlive it uses context.WithoutCancel
+        - pattern: \.NewGauge(Vec)?$
+          pkg: ^github.com/prometheus/
+          msg: use monitor.NewGauge, which stops exporting a value that is no longer refreshed
         - pattern: ^fmt\.Print(f|ln)?$
           pkg: ^fmt$
           msg: standard output belongs to the command; take an io.Writer or a logger
