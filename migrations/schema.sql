@@ -2116,7 +2116,7 @@ CREATE TRIGGER carrier_calls_cancellation AFTER INSERT ON public.carrier_calls F
 
 CREATE TRIGGER carrier_calls_drop_text BEFORE INSERT ON public.carrier_calls FOR EACH ROW WHEN (((new.carrier_message <> ''::text) AND (new.actor IS NULL))) EXECUTE FUNCTION public.drop_text_of_erased('carrier_message');
 
-CREATE TRIGGER idempotency_keys_gate BEFORE UPDATE OF lease_token ON public.idempotency_keys FOR EACH ROW WHEN (((new.lease_token IS NOT NULL) AND (new.lease_token IS DISTINCT FROM old.lease_token) AND (COALESCE((NULLIF(current_setting('waybill.worker_schema'::text, true), ''::text))::integer, 0) < 75) AND (COALESCE((NULLIF(current_setting('waybill.worker_schema'::text, true), ''::text))::integer, 0) < public.minimum_worker_schema(new.caller_id, new.idem_key)))) EXECUTE FUNCTION public.refuse_outdated_worker();
+CREATE TRIGGER idempotency_keys_gate BEFORE UPDATE OF lease_token ON public.idempotency_keys FOR EACH ROW WHEN (((new.lease_token IS NOT NULL) AND (new.lease_token IS DISTINCT FROM old.lease_token) AND (COALESCE((NULLIF(current_setting('waybill.worker_schema'::text, true), ''::text))::integer, 0) < 75))) EXECUTE FUNCTION public.refuse_outdated_worker();
 
 CREATE TRIGGER invoices_take_their_lines AFTER DELETE ON public.invoices REFERENCING OLD TABLE AS gone FOR EACH STATEMENT EXECUTE FUNCTION public.delete_lines_of_invoices();
 
@@ -2330,12 +2330,7 @@ CREATE VIEW public.live_processes AS
     WHERE seen_at > now() - interval '20 seconds' AND process_id NOT IN (SELECT process_id FROM outdated_workers);
 
 CREATE VIEW public.outdated_workers AS
-    SELECT process_id, accounts, seen_at FROM processes
-    WHERE program = 'worker' AND release IS NULL AND (
-        started_at < (SELECT m.applied_at FROM schema_migrations AS m WHERE m.version = 74)
-        OR starts_with(version, 'e7ae5a9') OR version = 'unknown' -- the default versions of 0.4
-        OR webhook_networks IS NULL
-    );
+    SELECT process_id, accounts, seen_at FROM processes WHERE program = 'worker' AND release IS NULL;
 
 CREATE VIEW public.removed_accounts AS
     SELECT carrier, since FROM unserved_accounts
@@ -2616,23 +2611,6 @@ AS $function$
 BEGIN
     INSERT INTO stale_marks (id, target) SELECT DISTINCT manifest_id, 'manifest_counts' FROM changed;
     RETURN NULL;
-END $function$;
-
-CREATE OR REPLACE FUNCTION public.minimum_worker_schema(caller text, key_name text)
- RETURNS integer
- LANGUAGE plpgsql
- STABLE
-AS $function$
-BEGIN
-    IF NOT EXISTS (SELECT FROM recoveries) THEN
-        RETURN 65;
-    END IF;
-    RETURN CASE WHEN EXISTS (
-        SELECT FROM label_intents AS i
-        JOIN recoveries AS r ON i.created_at < coalesce(r.ended_at, 'infinity') OR i.recovery_id IS NOT NULL
-        WHERE i.caller_id = caller AND i.idem_key = key_name
-            AND skipped_alternatives_to_check(i.intent_id, least(r.lost_since, r.last_heartbeat)) IS NOT NULL
-    ) THEN 75 ELSE 65 END;
 END $function$;
 
 CREATE OR REPLACE FUNCTION public.number_month_close()

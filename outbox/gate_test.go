@@ -41,16 +41,21 @@ func TestThePreviousReleaseIsTheOldestThatGetsALease(t *testing.T) {
 	t.Parallel()
 	b := setup(t, keyed)
 	_, id := b.accepted()
-	require.Equal(t, 65, b.oldestWorker(id))
+	require.Equal(t, 75, b.oldestWorker(id))
 }
 
-// Workers of schemas 49 and 64 both declare 42.
-func TestAWorkerOfSchema49Or64GetsNoLease(t *testing.T) {
+// Workers of releases 0.3 and 0.4 declare 42, and those of 0.5.0 declare 65.
+func TestAnOutdatedWorkerGetsNoLease(t *testing.T) {
 	t.Parallel()
-	b := setup(t, keyed)
-	_, id := b.accepted()
-	b.exec(`SET LOCAL waybill.worker_schema = 42; UPDATE idempotency_keys SET lease_token = gen_random_uuid(), locked_until = now()`)
-	require.Equal(t, "worker_outdated", b.waiting(id).Reason)
+	for _, schema := range []string{"42", "65"} {
+		t.Run(schema, func(t *testing.T) {
+			t.Parallel()
+			b := setup(t, keyed)
+			_, id := b.accepted()
+			require.False(t, b.grantsLease(id, schema))
+			require.Equal(t, "worker_outdated", b.waiting(id).Reason)
+		})
+	}
 }
 
 func TestARefusedOrderWaitsForANewerWorker(t *testing.T) {

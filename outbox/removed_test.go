@@ -17,8 +17,8 @@ import (
 func (b *testBundle) runWorker(account string) {
 	b.t.Helper()
 	b.exec(`
-		INSERT INTO processes (process_id, program, version, host, accounts, defaults, document_store, webhook_networks, seen_at)
-		VALUES (gen_random_uuid(), 'worker', '', '', jsonb_build_object($1::text, '{}'::jsonb), '', '', '{}', now() + interval '1 hour')`, account)
+		INSERT INTO processes (process_id, program, version, host, accounts, defaults, document_store, webhook_networks, release, seen_at)
+		VALUES (gen_random_uuid(), 'worker', '', '', jsonb_build_object($1::text, '{}'::jsonb), '', '', '{}', '0.7.0', now() + interval '1 hour')`, account)
 }
 
 // withoutSim returns another worker on the database, which has only the account "spare".
@@ -64,7 +64,7 @@ func TestAccountIsNotRemoved(t *testing.T) {
 	t.Parallel()
 	for name, arrange := range map[string]func(*testBundle){
 		"WithoutWorkers":      func(b *testBundle) { b.exec(`DELETE FROM processes`) },
-		"OnlyOutdatedWorkers": func(b *testBundle) { b.exec(`UPDATE processes SET webhook_networks = NULL`) },
+		"OnlyOutdatedWorkers": func(b *testBundle) { b.exec(`UPDATE processes SET release = NULL`) },
 		"AnotherWorkerHasIt":  func(b *testBundle) { b.runWorker("sim") },
 	} {
 		t.Run(name, func(t *testing.T) {

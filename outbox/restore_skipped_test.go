@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
@@ -98,40 +97,6 @@ func TestALaterRestoreIgnoresSkippedAlternatives(t *testing.T) {
 	r.restore()
 	require.Equal(t, Purchased, r.order(skippingLast(submission(), "sim", "blind")).State)
 	r.requireLedger(1, "T1")
-}
-
-// A worker of release 0.5.0 declares schema 65, and does not look for a lost label at a skipped alternative.
-func TestThePreviousReleaseIsRefusedOnlyIfASkippedAlternativeMayHaveSold(t *testing.T) {
-	t.Parallel()
-	for history, maySell := range map[string]bool{
-		"upgrade order":                    false,
-		"upgrade backup restore order":     false,
-		"backup upgrade restore order":     true,
-		"backup upgrade restore order end": true,
-		"backup upgrade restore end order": false,
-	} {
-		for _, skip := range []string{"", "unsuitable_billing", "unsuitable_packaging"} {
-			t.Run(history+"/"+skip, func(t *testing.T) {
-				t.Parallel()
-				r, s := setupEveryClass(t), version(submission(), 1, "sim", "blind")
-				s.Fallbacks.Choices[0].Skip = skip
-				var id uuid.UUID
-				events := map[string]func(){
-					"upgrade": r.upgradeNow,
-					"backup":  r.backUp,
-					"restore": r.restore,
-					"order":   func() { id = r.accept(s).IntentID },
-					"end":     func() { r.must(r.box.EndRecovery(t.Context(), "ops", "a test")) },
-				}
-				for event := range strings.FieldsSeq(history) {
-					events[event]()
-				}
-				require.False(t, r.grantsLease(id, "42"))
-				require.Equal(t, !maySell || skip == "", r.grantsLease(id, "65"))
-				require.True(t, r.grantsLease(id, "75"))
-			})
-		}
-	}
 }
 
 // upgradeNow dates the migration after which workers of release 0.4 can no longer buy.

@@ -31,8 +31,8 @@ func TestCheckNetwork(t *testing.T) {
 			w := newWorld(t)
 			for _, networks := range tt.workers {
 				w.exec(`
-					INSERT INTO processes (process_id, program, version, host, accounts, defaults, document_store, webhook_networks)
-					VALUES (gen_random_uuid(), 'worker', '', '', '{}', '', '', $1::text::inet[])`, networks)
+					INSERT INTO processes (process_id, program, version, host, accounts, defaults, document_store, webhook_networks, release)
+					VALUES (gen_random_uuid(), 'worker', '', '', '{}', '', '', $1::text::inet[], '0.7.0')`, networks)
 			}
 			err := w.endpoints.CheckNetwork(t.Context(), tt.url)
 			require.ErrorIs(t, err, tt.want)

@@ -81,8 +81,8 @@ func TestVersions(t *testing.T) {
 	}
 	join(t, db, API, "name: a", "")
 	exec(`
-		INSERT INTO processes (process_id, program, version, host, accounts, defaults, document_store, webhook_networks)
-		SELECT gen_random_uuid(), 'worker', 'v9', 'h' || n, accounts, defaults, '', '{}' FROM processes, generate_series(1, 5) AS n`)
+		INSERT INTO processes (process_id, program, version, host, accounts, defaults, document_store, webhook_networks, release)
+		SELECT gen_random_uuid(), 'worker', 'v9', 'h' || n, accounts, defaults, '', '{}', release FROM processes, generate_series(1, 5) AS n`)
 	require.Regexp(t, `^version: .*v9 \(worker on h1, worker on h2, worker on h3, 2 more\)`, disagreements(t, db)[0])
 	exec(`UPDATE processes SET seen_at = now() - interval '1 minute' WHERE version = 'v9'`)
 	require.Empty(t, disagreements(t, db), "a killed process expires")
@@ -108,7 +108,7 @@ func TestAWorkerOfSchema49IsOutdated(t *testing.T) {
 	require.Equal(t, []string{"a", "b"}, running.EarlierAccounts)
 }
 
-func TestAWorkerOfSchema64IsOutdated(t *testing.T) {
+func TestAWorkerOfSchema64Or74IsOutdated(t *testing.T) {
 	t.Parallel()
 	db := testdb.New(t)
 	testdb.Exec(t, db, `
@@ -118,14 +118,15 @@ func TestAWorkerOfSchema64IsOutdated(t *testing.T) {
 			('old image', 'unknown', NULL, now()),
 			('old package', 'e7ae5a9f', NULL, now()),
 			('old renamed', 'build-7', NULL, '2020-01-01'),
-			('previous', '0.5.0', NULL, now()),
-			('previous renamed', '7c22a901', NULL, now()),
-			('current renamed', 'unknown', '0.6.0', '2020-01-01')
+			('old numbered', '0.5.0', NULL, now()),
+			('previous', '0.6.0', '0.6.0', now()),
+			('previous renamed', 'eb30429c', '0.6.0', now()),
+			('current renamed', 'unknown', '0.7.0', '2020-01-01')
 		) AS workers (account, version, release, started_at)`)
 	running, err := Read(t.Context(), db)
 	require.NoError(t, err)
 	require.Len(t, running.Processes, 3)
-	require.Equal(t, []string{"old image", "old package", "old renamed"}, running.EarlierAccounts)
+	require.Equal(t, []string{"old image", "old numbered", "old package", "old renamed"}, running.EarlierAccounts)
 }
 
 func TestOnlyWorkersReportWebhookNetworks(t *testing.T) {

@@ -34,8 +34,8 @@ func (v *visitor) secret(r response) string {
 func (f *fixture) addWorker(networks string) {
 	f.t.Helper()
 	f.exec(`
-		INSERT INTO processes (process_id, program, version, host, accounts, defaults, document_store, webhook_networks)
-		VALUES (gen_random_uuid(), 'worker', '', '', '{}', '', '', $1::text::inet[])`, networks)
+		INSERT INTO processes (process_id, program, version, host, accounts, defaults, document_store, webhook_networks, release)
+		VALUES (gen_random_uuid(), 'worker', '', '', '{}', '', '', $1::text::inet[], '0.7.0')`, networks)
 }
 
 func TestCreateAndRevokeKey(t *testing.T) {

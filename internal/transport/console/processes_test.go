@@ -13,9 +13,9 @@ func TestOverviewShowsConfigurationProblems(t *testing.T) {
 	v := setup(t, Settings{}).signIn(caller.Operator)
 	v.doubtful("1", "")
 	v.exec(`
-		INSERT INTO processes (process_id, program, version, host, accounts, defaults, document_store, webhook_networks) VALUES
-			(gen_random_uuid(), 'api', 'v2', 'one', '{"sim": {"name": "sim", "settings": "x"}}', '', '', NULL),
-			(gen_random_uuid(), 'worker', 'v2', 'two', '{}', '', 'http://127.0.0.1/bucket', '{}');
+		INSERT INTO processes (process_id, program, version, host, accounts, defaults, document_store, webhook_networks, release) VALUES
+			(gen_random_uuid(), 'api', 'v2', 'one', '{"sim": {"name": "sim", "settings": "x"}}', '', '', NULL, '0.7.0'),
+			(gen_random_uuid(), 'worker', 'v2', 'two', '{}', '', 'http://127.0.0.1/bucket', '{}', '0.7.0');
 		INSERT INTO river_queue (name, updated_at) VALUES ('labels-old', now());
 		INSERT INTO unserved_accounts (carrier, removed) VALUES ('sim', true)`)
 	page := v.get("/").body

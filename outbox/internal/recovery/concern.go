@@ -40,8 +40,6 @@ var concernsIntent = concerns(`(SELECT f.first_sent_at FROM intent_first_sent AS
 // A recovery concerns the orders that are accepted before its end, unless they are known to be new. An order for which
 // it has assumed a call stays concerned. What a check has found outweighs every statement and the recovery's end: the
 // order's own label, or an unclaimed label that overlaps another parcel of the order.
-//
-// The database function minimum_worker_schema approximates this rule, to keep some of these orders from workers of 0.5.0.
 func concerns(firstSent string) string {
 	return `(
 		i.created_at < coalesce(r.ended_at, 'infinity') AND (i.recovery_id = r.recovery_id OR ` + isNew(firstSent) + ` IS NOT TRUE)
