@@ -25,6 +25,8 @@ const defaultSourceTimeout = time.Hour
 type collection struct {
 	sourceConfig
 	files []store.File
+	// ignored has the quoted names of the subfolders that were not read.
+	ignored []string
 }
 
 // collect ingests the source's new and changed files. It has its own connection, which a timeout may break.
@@ -43,6 +45,12 @@ func (n Night) collect(ctx context.Context, from sourceConfig) collection {
 		untilMapped := fmt.Sprintf("%s map %d", options, mapping)
 		return from.source.Each(ctx, n.Getenv, func(f source.File) error {
 			key := strconv.Quote(f.Name) // A file name need not be valid text.
+			if f.IsDir {
+				if ingest.Wanted(f.Name) && !n.Config.uses(filepath.Join(place, f.Name)) {
+					c.ignored = append(c.ignored, key)
+				}
+				return nil
+			}
 			if !from.wants(f.Name) || f.Version != "" && (seen[key] == f.Version+options || seen[key] == f.Version+untilMapped) {
 				return nil
 			}
@@ -61,6 +69,12 @@ func (n Night) collect(ctx context.Context, from sourceConfig) collection {
 		c.files = append(c.files, store.Failed(place, invoice.Unreadable("the source failed: %s", carrier.Sanitise(err.Error()))))
 	}
 	return c
+}
+
+// uses reports whether a cleaned path or URL is a source, or the folder for reports.
+func (c *Config) uses(place string) bool {
+	return place == filepath.Clean(c.Out) ||
+		slices.ContainsFunc(c.Sources, func(s sourceConfig) bool { return place == filepath.Clean(s.source.String()) })
 }
 
 func (s *sourceConfig) wants(name string) bool {

@@ -39,6 +39,8 @@ type SourceSummary struct {
 	Name     string   `json:"name"`
 	NewFiles int      `json:"new_files"`
 	Errors   []string `json:"errors"`
+
+	ignored []string
 }
 
 // CarrierSummary is the result for one carrier.
@@ -59,7 +61,7 @@ type CarrierSummary struct {
 
 var results = map[int]string{0: "clean", 1: "needs review", 3: "input problems", evaluate.ExitFailed: "failed"}
 
-// maxListed is how many findings per carrier the text shows.
+// maxListed is how many findings per carrier, and subfolders per source, the text shows.
 const maxListed = 5
 
 func (s *Summary) fail(err error) {
@@ -69,7 +71,10 @@ func (s *Summary) fail(err error) {
 }
 
 func (s *Summary) addSource(c collection) {
-	summary := SourceSummary{Name: c.source.String()}
+	summary := SourceSummary{Name: c.source.String(), ignored: slices.Sorted(slices.Values(c.ignored))}
+	if more := len(c.ignored) - maxListed; more > 0 {
+		summary.ignored = append(summary.ignored[:maxListed], fmt.Sprintf("and %d more", more))
+	}
 	for _, f := range c.files {
 		if problem := f.Problem(); problem != nil {
 			summary.Errors = append(summary.Errors, strings.TrimPrefix(f.Name+": "+problem.Advice, summary.Name+": "))
@@ -150,6 +155,9 @@ func (s *Summary) String() string {
 	for _, from := range s.Sources {
 		fmt.Fprintf(&b, "\nNew files from %s: %d\n", from.Name, from.NewFiles)
 		list(from.Errors)
+		if len(from.ignored) > 0 {
+			fmt.Fprintf(&b, "  Subfolders not read: %s. To read one, add it as a source.\n", strings.Join(from.ignored, ", "))
+		}
 	}
 	return b.String()
 }

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"os"
 	"path/filepath"
 	"time"
 
@@ -53,7 +54,13 @@ func (c *nightlyCommand) plan(p *command.Process) (night nightly.Night, at time.
 	var wrong problems
 	night = nightly.Night{KeyTTL: c.KeyTTL, Full: c.Full, Getenv: p.Getenv, Settle: c.Database.settler(c.KeyTTL, p.Stderr)}
 	night.Progress = report.NewProgress(p.Stderr)
-	night.Config, err = nightly.Load(cmp.Or(c.Config, filepath.Join(filepath.Dir(p.Getenv("WAYBILL_CARRIERS")), "reconcile.yaml")))
+	path := cmp.Or(c.Config, filepath.Join(filepath.Dir(p.Getenv("WAYBILL_CARRIERS")), "reconcile.yaml"))
+	if _, err = os.Stat(path); errors.Is(err, os.ErrNotExist) {
+		err = fmt.Errorf(`%s does not exist. Name another file, or set up an installation with "waybill init", which writes one. `+
+			`To check an invoice without it, use "waybill reconcile run"`, path)
+	} else {
+		night.Config, err = nightly.Load(path)
+	}
 	wrong.add("--config", err)
 	if c.AsOf != "" {
 		night.AsOf, err = invoice.ParseDate(c.AsOf)

@@ -231,3 +231,46 @@ func TestNextRunFollowsTheLocalClock(t *testing.T) {
 	require.Equal(t, 23*time.Hour, nextRun(now, now).Sub(now))
 	require.Equal(t, now, nextRun(now.Add(-time.Minute), now))
 }
+
+func TestNightlyWithoutAConfigurationGivesARemedy(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.env = map[string]string{"WAYBILL_CARRIERS": filepath.Join(b.in, "carriers.yaml")}
+	for _, args := range [][]string{{"nightly"}, {"nightly", "--config", filepath.Join(b.in, "reconcile.yaml")}} {
+		got := b.command(args...)
+		require.Equal(t, exitUsage, got.status)
+		require.Regexp(t, `reconcile.yaml does not exist.*"waybill init".*"waybill reconcile run"`, got.stderr)
+	}
+	b.file("reconcile.yaml", "out: reports\nrules: missing.yaml\n")
+	got := b.command("nightly")
+	require.Contains(t, got.stderr, "missing.yaml")
+	require.NotContains(t, got.stderr, "waybill init", "the configuration itself exists")
+}
+
+func TestIgnoredSubfoldersAreNamed(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.buy(label{n: 1})
+	for _, name := range []string{"ups", "listed", "reports", ".hidden"} {
+		require.NoError(t, os.Mkdir(filepath.Join(b.in, name), 0o700))
+	}
+	b.file("listed/a.csv", priced("8.40"))
+	b.file("ups/b.csv", "reading this would fail the run")
+	listed := filepath.Join(b.in, "listed") + "/"
+	b.out = filepath.Join(b.in, "reports")
+
+	got := b.nightly(b.nightlyConfig("  match: '*.csv'\n- folder: "+listed), 20)
+	require.Equal(t, exitClean, got.status, got)
+	require.Contains(t, got.stdout, b.in+": 0\n"+`  Subfolders not read: "ups". `)
+	require.Equal(t, 1, strings.Count(got.stdout, "Subfolders not read"))
+	require.Contains(t, b.summary(20).Text, `"ups"`)
+
+	got = b.runOver([]string{b.in, listed})
+	require.Equal(t, exitClean, got.status, got)
+	require.Regexp(t, `^warning: the subfolder ".*/ups" was not read.*\n$`, got.stderr)
+
+	for month := range 12 {
+		require.NoError(t, os.Mkdir(filepath.Join(listed, fmt.Sprintf("%02d", month+1)), 0o700))
+	}
+	require.Contains(t, b.nightly(b.nightlyConfig("- folder: "+listed), 31).stdout, `"04", "05", and 7 more. `)
+}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -33,7 +34,7 @@ func (c *runCommand) run(process *command.Process, k *kong.Context, x *exit) err
 	if err != nil {
 		return err
 	}
-	run.Paths = func() ([]string, error) { return expand(c.Files) }
+	run.Paths = func() ([]string, error) { return c.expand(process.Stderr) }
 	run.Request.Progress, run.Out, run.CheckFiles = report.NewProgress(process.Stderr), c.Out, c.requireRows
 	if c.Settle {
 		run.Settler = func(keyTTL time.Duration) func(context.Context, outbox.Settlement) error {
@@ -89,14 +90,14 @@ func (c *runCommand) requireRows(files []store.File) error {
 	return inputError(fmt.Errorf("no invoice could be read, so no report was written:\n%w", errors.Join(refused...)))
 }
 
-// expand replaces folders by their files, and sorts by file name.
-func expand(args []string) ([]string, error) {
+// expand replaces folders by their files, and sorts by file name. It warns of the subfolders that it leaves out.
+func (c *runCommand) expand(warnings io.Writer) ([]string, error) {
 	isDir := func(path string) bool {
 		info, err := os.Stat(path)
 		return err == nil && info.IsDir()
 	}
 	var paths []string
-	for _, arg := range args {
+	for _, arg := range c.Files {
 		if !isDir(arg) {
 			paths = append(paths, filepath.Clean(arg))
 			continue
@@ -106,8 +107,14 @@ func expand(args []string) ([]string, error) {
 			return nil, inputError(err)
 		}
 		for _, e := range entries {
-			if path := filepath.Join(arg, e.Name()); ingest.Wanted(path) && !isDir(path) {
+			path := filepath.Join(arg, e.Name())
+			isPath := func(other string) bool { return filepath.Clean(other) == path }
+			switch {
+			case !ingest.Wanted(path):
+			case !isDir(path):
 				paths = append(paths, path)
+			case !isPath(c.Out) && !slices.ContainsFunc(c.Files, isPath):
+				fmt.Fprintf(warnings, "warning: the subfolder %q was not read. To read it, add it to the command.\n", path)
 			}
 		}
 	}

@@ -81,7 +81,7 @@ func (s *S3) Each(ctx context.Context, getenv func(string) string, visit func(Fi
 	defer disconnect()
 	for object := range client.ListObjectsIter(ctx, s.Bucket, minio.ListObjectsOptions{Prefix: s.Prefix, Recursive: true}) {
 		if err = object.Err; err == nil && !strings.HasSuffix(object.Key, "/") {
-			err = visit(File{object.Key, object.ETag, func() (io.ReadCloser, error) {
+			err = visit(File{Name: object.Key, Version: object.ETag, Open: func() (io.ReadCloser, error) {
 				return client.GetObject(ctx, s.Bucket, object.Key, minio.GetObjectOptions{})
 			}})
 		}

@@ -73,10 +73,8 @@ func (s *SFTP) Each(ctx context.Context, getenv func(string) string, visit func(
 				info = target
 			}
 		}
-		if info.IsDir() {
-			continue
-		}
-		if err := visit(File{name, version(info), func() (io.ReadCloser, error) { return client.Open(full) }}); err != nil {
+		open := func() (io.ReadCloser, error) { return client.Open(full) }
+		if err := visit(File{Name: name, Version: version(info), Open: open, IsDir: info.IsDir()}); err != nil {
 			return err
 		}
 	}

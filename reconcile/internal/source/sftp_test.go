@@ -146,3 +146,19 @@ func TestKnownHostsMayBeAPipe(t *testing.T) {
 	require.NoError(t, err)
 	require.NoError(t, verify("127.0.0.1:22", &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1), Port: 22}, key))
 }
+
+func TestSubfoldersAreListedButNotEntered(t *testing.T) {
+	t.Parallel()
+	remote := startSFTP(t, prompting([]string{"Password:"}))
+	require.NoError(t, os.Mkdir(filepath.Join(remote.Path, "ups"), 0o700))
+	require.NoError(t, os.WriteFile(filepath.Join(remote.Path, "ups", "b.csv"), nil, 0o600))
+	require.NoError(t, os.Symlink("ups", filepath.Join(remote.Path, "link")))
+	for _, from := range []Source{remote, Folder(remote.Path)} {
+		isDir := map[string]bool{}
+		require.NoError(t, from.Each(t.Context(), func(string) string { return password }, func(f File) error {
+			isDir[f.Name] = f.IsDir
+			return nil
+		}))
+		require.Equal(t, map[string]bool{"a.csv": false, "ups": true, "link": true}, isDir, from)
+	}
+}

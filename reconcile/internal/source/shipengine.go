@@ -54,7 +54,8 @@ func (s *ShipEngine) Each(ctx context.Context, getenv func(string) string, visit
 			return errors.Join(errors.New("the response is not a list of reports"), err)
 		}
 		for _, r := range list.Reports {
-			if err := visit(File{r.ID + ".csv", r.ID, func() (io.ReadCloser, error) { return s.get(ctx, getenv, url.PathEscape(r.ID)) }}); err != nil {
+			open := func() (io.ReadCloser, error) { return s.get(ctx, getenv, url.PathEscape(r.ID)) }
+			if err := visit(File{Name: r.ID + ".csv", Version: r.ID, Open: open}); err != nil {
 				return err
 			}
 		}

@@ -18,6 +18,8 @@ type File struct {
 	// Version changes when the content does.
 	Version string
 	Open    func() (io.ReadCloser, error)
+	// IsDir marks a subfolder whose files the source does not list. It must not be opened.
+	IsDir bool
 }
 
 // Source is a place to collect files from.
@@ -44,10 +46,8 @@ func (f Folder) Each(_ context.Context, _ func(string) string, visit func(File) 
 	for _, e := range entries {
 		path := filepath.Join(string(f), e.Name())
 		file := File{Name: e.Name(), Open: func() (io.ReadCloser, error) { return ingest.OpenFile(path) }}
-		if info, err := os.Stat(path); err == nil && info.IsDir() {
-			continue
-		} else if err == nil {
-			file.Version = version(info)
+		if info, err := os.Stat(path); err == nil {
+			file.Version, file.IsDir = version(info), info.IsDir()
 		}
 		if err := visit(file); err != nil {
 			return err
