@@ -65,6 +65,8 @@ func checkSettings(p *command.Process, r *report) {
 	}
 	r.check("API settings", api.CheckSettings(p.Ctx, getenv), "No API starts until this is corrected.")
 	r.check("worker settings", worker.CheckSettings(p.Ctx, getenv), "No worker starts until this is corrected.")
+	fmt.Fprint(r.out, "note  settings and secrets are read from this command's environment, and a running API or worker may have others\n"+
+		"      To check a service's console, TLS, privileges, timeouts, pool, storage and Kafka, run this command with its settings.\n")
 }
 
 // checkCarriers returns nil if the file cannot be loaded.

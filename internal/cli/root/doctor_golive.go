@@ -33,10 +33,10 @@ func (c doctorCommand) checkGoLive(p *command.Process, r *report, carriers *cata
 	c.withDatabase(p, r, checkInUse)
 	c.withDatabase(p, r, checkCallers(carriers))
 	console, _ := strconv.ParseBool(p.Getenv("WAYBILL_CONSOLE"))
-	r.advise("console", console, "it is off, so orders that need review can be settled only with commands or the API",
-		"Set WAYBILL_CONSOLE=true for the API.")
+	r.advise("console", console, "WAYBILL_CONSOLE is not true in this command's environment",
+		"Set it for the API, unless the API has it already. Without the console, orders that need review can be settled only with commands or the API.")
 	r.advise("TLS", p.Getenv("WAYBILL_TLS_CERT_FILE") != "" || isLoopback(p.Getenv("WAYBILL_API_ADDR")),
-		"the API accepts plain HTTP from other hosts, so API keys can be read on the network",
+		"in this command's environment, WAYBILL_API_ADDR is open to other hosts without WAYBILL_TLS_CERT_FILE, so API keys can be read on the network",
 		"Set WAYBILL_TLS_CERT_FILE and WAYBILL_TLS_KEY_FILE, unless a proxy in front of the API provides TLS.")
 	c.checkBillingNumbers(r)
 	c.withDatabase(p, r, checkMisfiledCharges)
@@ -105,7 +105,7 @@ func (c doctorCommand) checkNightly(p *command.Process, r *report) {
 	path := filepath.Join(filepath.Dir(c.Carriers), reconcileFile)
 	if _, err := os.Stat(path); errors.Is(err, fs.ErrNotExist) {
 		r.warn(name, "there is no "+path+", so it was not checked",
-			`If the nightly run is not configured elsewhere, "waybill init" writes that file.`)
+			`If the nightly run is configured elsewhere, run this command there. Otherwise, "waybill init" writes that file.`)
 		return
 	}
 	config, err := nightly.Load(path)

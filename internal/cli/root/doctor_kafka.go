@@ -28,7 +28,7 @@ func (c doctorCommand) checkKafka(p *command.Process, r *report) {
 	})
 	if client == nil {
 		if len(topics) > 0 {
-			r.check("kafka", errors.New("topic "+topics[0]+" has an endpoint, but WAYBILL_KAFKA_BROKERS is not set"),
+			r.check("kafka", errors.New("topic "+topics[0]+" has an endpoint, but WAYBILL_KAFKA_BROKERS is not set in this command's environment"),
 				"Set it for the workers and for this command. Events wait until a worker has it.")
 		}
 		return

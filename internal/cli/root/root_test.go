@@ -104,3 +104,18 @@ func TestMigrateNamesItsDatabaseAndAMissingPrivilege(t *testing.T) {
 		run(t, 0, "migrate", "--database-url", url))
 	require.NotContains(t, run(t, 1, "migrate", "--database-url=postgres://u:hunter2@/shop?host="+t.TempDir()), "hunter2")
 }
+
+func TestDoctorSaysWhoseSettingsItChecked(t *testing.T) {
+	t.Parallel()
+	path := filepath.Join(t.TempDir(), carriersFile)
+	require.NoError(t, os.WriteFile(path, []byte(strings.ReplaceAll(packagedFiles()[carriersFile], "http://127.0.0.1:8090", simulator(t, ""))), 0o600))
+	env := map[string]string{"WAYBILL_CARRIERS": path, "WAYBILL_API_ADDR": "0.0.0.0:8080"}
+	out := runWith(t, env, 1, "doctor") // It has no database.
+	require.Contains(t, out, "warn  console: WAYBILL_CONSOLE is not true in this command's environment")
+	require.Regexp(t, "warn  TLS: .*this command's environment.*WAYBILL_API_ADDR.*WAYBILL_TLS_CERT_FILE", out)
+
+	env["WAYBILL_CONSOLE"], env["WAYBILL_API_ADDR"] = "true", ""
+	out = runWith(t, env, 1, "doctor")
+	require.Contains(t, out, "ok    console\nok    TLS\n")
+	require.Contains(t, out, "note  settings and secrets are read from this command's environment", "a check that passes has the same limit")
+}
