@@ -35,7 +35,7 @@ func (i image) program(t *testing.T, name string) string {
 func buildImage(t *testing.T, args map[string]string) image {
 	t.Helper()
 	source, stage := t.TempDir(), t.TempDir()
-	built, context := image{root: t.TempDir()}, buildContext(t)
+	built, context := image{root: t.TempDir()}, buildContext(t, "../..")
 	inStage := regexp.MustCompile(`(^| )(/out|/owned)/`)
 	declared := ""
 	for line := range strings.Lines(strings.ReplaceAll(readFile(t, "../../Dockerfile"), "\\\n", "")) {
@@ -72,19 +72,22 @@ func buildImage(t *testing.T, args map[string]string) image {
 	return built
 }
 
-// buildContext lists the repository's files that .dockerignore does not exclude.
-func buildContext(t *testing.T) (names []string) {
+// buildContext lists a folder's files that .dockerignore does not exclude. The last pattern that matches decides.
+func buildContext(t *testing.T, dir string) (names []string) {
 	t.Helper()
 	patterns := regexp.MustCompile(`(?m)^[^#\n].*`).FindAllString(readFile(t, "../../.dockerignore"), -1)
-	require.NoError(t, fs.WalkDir(os.DirFS("../.."), ".", func(name string, entry fs.DirEntry, err error) error {
-		ignored := slices.ContainsFunc(patterns, func(pattern string) bool {
+	require.NoError(t, fs.WalkDir(os.DirFS(dir), ".", func(name string, entry fs.DirEntry, err error) error {
+		ignored := false
+		for _, line := range patterns {
+			pattern, exception := strings.CutPrefix(line, "!")
 			subject := name
 			if anywhere, ok := strings.CutPrefix(pattern, "**/"); ok {
 				pattern, subject = anywhere, filepath.Base(name)
 			}
-			matches, _ := filepath.Match(pattern, subject)
-			return matches
-		})
+			if matches, _ := filepath.Match(pattern, subject); matches {
+				ignored = !exception
+			}
+		}
 		switch {
 		case err != nil:
 			return err
@@ -96,6 +99,25 @@ func buildContext(t *testing.T) (names []string) {
 		return nil
 	}))
 	return names
+}
+
+func TestComposeKeepsSecretsOutOfGitAndTheBuild(t *testing.T) {
+	t.Parallel()
+	clone := t.TempDir()
+	wanted := []string{".gitignore", "deploy/carriers.yaml", "deploy/waybill.env", "shipping/carriers.yaml", "shipping/corporate-ca.pem"}
+	for _, name := range wanted {
+		writeFile(t, filepath.Join(clone, name), "")
+	}
+	writeFile(t, filepath.Join(clone, ".gitignore"), readFile(t, "../../.gitignore"))
+	for _, dir := range []string{".", "shipping", "shipping/deploy"} {
+		for name := range strings.FieldsSeq(`.env compose.env waybill.env carrier-secrets.env docker-compose.override.yml
+			admin.key key.pem sftp_key db-password api.log run/env invoices/a.csv reports/a.csv`) {
+			writeFile(t, filepath.Join(clone, dir, name), "secret")
+		}
+	}
+	require.Equal(t, wanted, buildContext(t, clone))
+	require.Equal(t, wanted, strings.Fields(shell(t, clone, `git init -q; git ls-files --others --exclude-per-directory=.gitignore`)))
+	require.Empty(t, shell(t, "../..", `git ls-files --cached --ignored --exclude-per-directory=.gitignore`))
 }
 
 func writeFile(t *testing.T, path, text string) {

@@ -51,6 +51,7 @@ func (c *runCmd) Run(ctx context.Context) (err error) {
 	if err := c.checkPorts(ctx); err != nil {
 		return err
 	}
+	top := filepath.Clean(c.Dir)
 	if c.Sample {
 		c.Dir = filepath.Join(c.Dir, "sample")
 	} else if c.otherAccounts, err = checkAccounts(c.Carriers); err != nil {
@@ -60,7 +61,7 @@ func (c *runCmd) Run(ctx context.Context) (err error) {
 	if err != nil {
 		return fmt.Errorf("finding the folder of the state: %w", err)
 	}
-	if err := os.MkdirAll(dir, 0o755); err != nil {
+	if err := cmp.Or(makeStateDir(top), os.MkdirAll(dir, 0o755)); err != nil {
 		return fmt.Errorf("making the folder of the state: %w", err)
 	}
 	cluster, err := clusterDir(dir)
@@ -95,6 +96,15 @@ func (c *runCmd) Run(ctx context.Context) (err error) {
 	}
 	fmt.Println("\nStopping: finishing calls in flight…")
 	return nil
+}
+
+// makeStateDir creates dir, and hides it from Git because it will hold API keys.
+// It leaves an existing folder alone, which may have the user's own files.
+func makeStateDir(dir string) error {
+	if _, err := os.Stat(dir); !errors.Is(err, os.ErrNotExist) {
+		return err
+	}
+	return cmp.Or(os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, ".gitignore"), []byte("*\n"), 0o600))
 }
 
 // unlessInterrupted drops the error of a step that Ctrl-C has ended.

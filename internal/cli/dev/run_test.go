@@ -5,6 +5,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -61,4 +62,18 @@ func TestSampleHistoryFillsEveryDayAtAnyTime(t *testing.T) {
 		require.GreaterOrEqual(t, slices.Min(perDay[:30]), 12, now)
 		require.Greater(t, now.Sub(times[len(times)-1]), 9*time.Minute, "the last label must be printed in the past")
 	}
+}
+
+func TestRunHidesOnlyItsOwnFolderFromGit(t *testing.T) {
+	t.Parallel()
+	existing := t.TempDir()
+	for _, dir := range []string{existing, filepath.Join(existing, "run")} {
+		// The malformed URL ends the command once it has made the folder.
+		require.Error(t, dev(t, "postgres://127.0.0.1:x/", "run", "--dir", dir,
+			"--api-addr", anyPort, "--api-admin-addr", anyPort, "--worker-admin-addr", anyPort, "--carrier-addr", anyPort).Run())
+	}
+	require.NoFileExists(t, filepath.Join(existing, ".gitignore"))
+	patterns, err := os.ReadFile(filepath.Join(existing, "run", ".gitignore"))
+	require.NoError(t, err)
+	require.Equal(t, "*\n", string(patterns))
 }

@@ -98,7 +98,7 @@ func (c *initCommand) install(p *command.Process) error {
 	if err != nil {
 		return err
 	}
-	if err := c.makeFolders(); err != nil {
+	if err := c.prepareFolder(p.Stdout); err != nil {
 		return err
 	}
 	database := service.Database{DatabaseURL: c.DatabaseURL}

@@ -27,6 +27,9 @@ const (
 	invoicesDir   = "invoices"
 )
 
+// privateFiles are the .gitignore patterns for the secrets and the business data that the manual puts in the folder.
+var privateFiles = []string{"*.env", "*.key", "*key.pem", "sftp_key", "db-password", "*.log", "/invoices/", "/reports/", "/archive/", "/run/"}
+
 // packagedFiles returns the configuration files as the Debian package installs them, by name.
 func packagedFiles() map[string]string {
 	files := map[string]string{}
@@ -144,6 +147,24 @@ func (c *initCommand) makeFolders() error {
 	return os.MkdirAll(filepath.Join(c.Dir, invoicesDir), 0o750)
 }
 
+// prepareFolder makes the folders and a .gitignore, before any secret is written. It keeps an existing .gitignore.
+func (c *initCommand) prepareFolder(out io.Writer) error {
+	if err := c.makeFolders(); err != nil {
+		return err
+	}
+	const name = ".gitignore"
+	path := filepath.Join(c.Dir, name)
+	existing, err := os.ReadFile(filepath.Clean(path))
+	if errors.Is(err, fs.ErrNotExist) {
+		return c.writeFiles(out, map[string]string{name: "# Waybill's secrets and business data.\n" + strings.Join(privateFiles, "\n") + "\n"})
+	}
+	listed := func(pattern string) bool { return slices.Contains(strings.Fields(string(existing)), pattern) }
+	if missing := slices.DeleteFunc(slices.Clone(privateFiles), listed); len(missing) > 0 {
+		fmt.Fprintf(out, "warning: %s was kept. Check that it excludes these private files: %s\n", path, strings.Join(missing, " "))
+	}
+	return nil
+}
+
 // writeFiles creates the files that are missing, and replaces those named in replace.
 func (c *initCommand) writeFiles(out io.Writer, files map[string]string, replace ...string) error {
 	for _, name := range slices.Sorted(maps.Keys(files)) {
@@ -174,7 +195,7 @@ func (c *initCommand) writeFiles(out io.Writer, files map[string]string, replace
 
 // writeStarter writes the files that are missing, for a user who configures Waybill by hand.
 func (c *initCommand) writeStarter(out io.Writer) error {
-	if err := c.makeFolders(); err != nil {
+	if err := c.prepareFolder(out); err != nil {
 		return err
 	}
 	if err := c.writeFiles(out, c.starterFiles()); err != nil {

@@ -253,3 +253,30 @@ func TestInitToleratesAnUnreachableCarrier(t *testing.T) {
 	require.NoError(t, new(initCommand).judgeProbe(&command.Process{Stderr: &screen}, errors.New("no route to host")))
 	require.Equal(t, "warning: the credentials could not be checked: no route to host\n", screen.String())
 }
+
+func TestInitKeepsSecretsOutOfGit(t *testing.T) {
+	t.Parallel()
+	answers := append([]string{"--carrier=sim", "--base-url", simulator(t, ""), "--database-url", testdb.URL(t)}, senderFlags...)
+	for _, flags := range [][]string{nil, answers} {
+		dir := t.TempDir()
+		require.NotContains(t, run(t, 0, append([]string{"init", dir}, flags...)...), "warning")
+		git := exec.CommandContext(t.Context(), "sh", "-ec", `mkdir reports archive run
+			touch .env carrier-secrets.env key.pem sftp_key db-password api.log invoices/a reports/a archive/a run/env corporate-ca.pem rules.yaml
+			git init -q; git ls-files --others --exclude-per-directory=.gitignore`)
+		git.Dir, git.Env = dir, []string{"PATH=" + os.Getenv("PATH")}
+		out, err := git.Output()
+		require.NoError(t, err)
+		require.Equal(t, []string{".gitignore", exampleFile, carriersFile, "corporate-ca.pem", reconcileFile, "rules.yaml"}, strings.Fields(string(out)))
+		require.NotContains(t, run(t, 0, "init", dir), "warning")
+	}
+}
+
+func TestInitKeepsAnExistingGitignore(t *testing.T) {
+	t.Parallel()
+	path := filepath.Join(t.TempDir(), ".gitignore")
+	require.NoError(t, os.WriteFile(path, []byte("*.env\n"), 0o600))
+	require.Regexp(t, `warning: .*\.gitignore.*: \*\.key `, run(t, 0, "init", filepath.Dir(path)))
+	kept, err := os.ReadFile(path)
+	require.NoError(t, err)
+	require.Equal(t, "*.env\n", string(kept))
+}
