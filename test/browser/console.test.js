@@ -159,6 +159,24 @@ describe('console', () => {
     await inspectLists(app.url, 'full');
   });
 
+  test('a laptop shows services and recipients on one line', async () => {
+    await signIn(app);
+    await page.setViewportSize({ width: 1366, height: 768 });
+    await open('orders');
+    await see('USPS_GROUND_ADVANTAGE');
+    const wrapped = await page.locator('[data-label=Account] small, [data-label=Recipient]').evaluateAll((cells) => cells.filter((cell) => {
+      const range = document.createRange();
+      range.selectNode(cell.firstChild);
+      return range.getClientRects().length > 1;
+    }).map((cell) => cell.firstChild.textContent));
+    assert.deepEqual(wrapped, []);
+
+    await page.locator('[data-label=Account] small, [data-label=Recipient], .status small').evaluateAll((cells) => {
+      for (const cell of cells) cell.firstChild.textContent = 'W'.repeat(100);
+    });
+    await inspect('orders-long-values');
+  });
+
   test("the overview adds up the sample's orders, in any time zone", async (t) => {
     t.after(() => signIn(app));
     const orders = 'label_intents AS i LEFT JOIN labels AS l USING (label_id)';
