@@ -80,7 +80,7 @@ type LabelRequest struct {
 	// OrderText is an order id such as "#1001". If set, it is sent instead of OrderID.
 	OrderText string `json:"order_text,omitzero"`
 
-	// Shop is the namespace of the order id.
+	// Shop is the namespace of the order id. Both are case-sensitive.
 	Shop string `json:"shop,omitzero"`
 
 	// BuyBy is the time after which no new purchase starts. It must be the same in every retry, so do
