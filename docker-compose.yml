@@ -1,4 +1,5 @@
 # Runs Waybill with Postgres and the carrier simulator. Start it with: docker compose up -d
+# It needs Compose 2.24 or later.
 # All ports are published on the loopback address only. See docs/operators/install.md#containers.
 
 # The settings that all of Waybill's containers share.
@@ -11,6 +12,11 @@ x-waybill: &waybill
   security_opt: ["no-new-privileges:true"]
   restart: unless-stopped
 
+# Your secrets and further settings. A variable under "environment" takes precedence over this file.
+# It is not waybill.env, because a file of that name may describe another installation.
+x-env-file: &env-file
+  - {path: compose.env, required: false}
+
 x-environment: &environment
   DATABASE_URL: postgres://waybill@postgres:5432/waybill?sslmode=disable
   # The password is not part of the URL, where characters such as / and @ would have to be escaped.
@@ -18,6 +24,9 @@ x-environment: &environment
   # The volume keeps every commit, so Postgres may return from a crash at another container address.
   WAYBILL_DB_SYNCHRONOUS_STORAGE: "true"
   WAYBILL_CARRIERS: /etc/waybill/carriers.yaml
+  # These would override WAYBILL_ADMIN_ADDR, so they stay empty whatever compose.env says.
+  WAYBILL_API_ADMIN_ADDR: ""
+  WAYBILL_WORKER_ADMIN_ADDR: ""
 
 services:
   postgres:
@@ -63,6 +72,7 @@ services:
   api:
     <<: *waybill
     command: [api, serve]
+    env_file: *env-file
     environment:
       <<: *environment
       WAYBILL_API_ADDR: 0.0.0.0:8080
@@ -82,6 +92,7 @@ services:
   worker:
     <<: *waybill
     command: [worker]
+    env_file: *env-file
     environment:
       <<: *environment
       WAYBILL_ADMIN_ADDR: 0.0.0.0:9081
@@ -100,6 +111,7 @@ services:
   reconcile:
     <<: *waybill
     command: [reconcile, nightly, --config=/etc/waybill/reconcile.yaml, "--at=23:30"]
+    env_file: *env-file
     environment: *environment
     volumes:
       - ./deploy/carriers.yaml:/etc/waybill/carriers.yaml:ro

@@ -1,4 +1,4 @@
-# The accounts for docker-compose.yml: only the simulator. docs/operators/carriers-yaml.md lists every field.
+# The accounts for docker-compose.yml. Their secrets go in compose.env. docs/operators/carriers-yaml.md lists every field.
 default_carrier: sim
 
 default_ship_from:

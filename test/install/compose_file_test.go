@@ -24,11 +24,15 @@ type composeService struct {
 	} `json:"build"`
 	Command     []string          `json:"command"`
 	Environment map[string]string `json:"environment"`
-	Volumes     []string          `json:"volumes"`
-	Tmpfs       []string          `json:"tmpfs"`
-	Ports       []string          `json:"ports"`
-	Profiles    []string          `json:"profiles"`
-	DependsOn   map[string]struct {
+	EnvFile     []struct {
+		Path     string `json:"path"`
+		Required *bool  `json:"required"`
+	} `json:"env_file"`
+	Volumes   []string `json:"volumes"`
+	Tmpfs     []string `json:"tmpfs"`
+	Ports     []string `json:"ports"`
+	Profiles  []string `json:"profiles"`
+	DependsOn map[string]struct {
 		Condition string `json:"condition"`
 	} `json:"depends_on"`
 	Healthcheck *struct {

@@ -10,6 +10,9 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"waybill/carrier/catalog"
+	"waybill/reconcile/nightly"
 )
 
 // tryCompose runs a copy of scripts/try-compose that is expected to fail. A shell script with the given body stands in
@@ -18,6 +21,10 @@ func tryCompose(t *testing.T, engine string) (out, calls, repository string) {
 	t.Helper()
 	repository, bin := t.TempDir(), t.TempDir()
 	writeFile(t, filepath.Join(repository, "scripts/try-compose"), readFile(t, "../../scripts/try-compose"))
+	writeFile(t, filepath.Join(repository, "docker-compose.yml"), readFile(t, "../../docker-compose.yml"))
+	for _, name := range []string{".env", "compose.env", "deploy/carriers.yaml", "deploy/reconcile.yaml", "invoices/a.csv"} {
+		writeFile(t, filepath.Join(repository, name), "PRIVATE=1\n")
+	}
 	// A child process writes the programs, because a file that this process has open for writing cannot be run.
 	shell(t, bin, `for name in docker podman docker-compose; do printf '#!/bin/sh\n%s\n' "$1" > $name; chmod +x $name; done`,
 		`echo "$*" >> '`+bin+`/calls'; `+engine)
@@ -46,4 +53,18 @@ func TestComposeScriptRemovesOnlyItsOwnProject(t *testing.T) {
 	left, err := os.ReadDir(filepath.Join(repository, "run"))
 	require.NoError(t, err)
 	require.Empty(t, left)
+}
+
+// Compose resolves every relative path from the folder of its first file.
+func TestComposeScriptUsesNoFileOfAnInstallation(t *testing.T) {
+	t.Parallel()
+	project := t.TempDir()
+	_, _, repository := tryCompose(t, `case "$*" in *" up "*)
+		until [ "$1" = --file ]; do shift; done; cp -R "$(dirname "$2")/." '`+project+`'; exit 1;; esac`)
+	require.Empty(t, shell(t, project, `grep -rl PRIVATE . || true`))
+	require.Contains(t, readFile(t, filepath.Join(project, "override.yml")), `context: "`+repository+`"`)
+	_, err := catalog.Load(filepath.Join(project, "deploy/carriers.yaml"), func(string) string { return "" })
+	require.NoError(t, err)
+	_, err = nightly.Load(filepath.Join(project, "deploy/reconcile.yaml"))
+	require.NoError(t, err)
 }

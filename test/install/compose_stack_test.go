@@ -23,6 +23,7 @@ import (
 
 	"waybill/internal/platform/daemon"
 	"waybill/internal/platform/pgcluster"
+	"waybill/internal/platform/settingsfile"
 	"waybill/test/testdb"
 )
 
@@ -33,8 +34,8 @@ type stack struct {
 	image    image
 	postgres *pgcluster.Cluster
 
-	// volumes has a folder for each named volume, and for each mounted folder of the project.
-	volumes string
+	// project stands in for the reader's clone. volumes has a folder for each named volume.
+	project, volumes string
 
 	// addrs maps the ports of each container, such as "worker.1:9081", to loopback addresses.
 	addrs      map[string]string
@@ -130,17 +131,19 @@ func (s *stack) create(name string, service composeService) *container {
 	for _, volume := range service.Volumes {
 		parts := strings.Split(volume, ":")
 		source, target := parts[0], filepath.Join(c.root, parts[1])
-		if info, err := os.Stat(filepath.Join("../..", source)); strings.HasPrefix(source, "./") && err == nil && !info.IsDir() {
-			writeFile(t, target, s.translate(c, readFile(t, filepath.Join("../..", source))))
+		if info, err := os.Stat(filepath.Join(s.project, source)); strings.HasPrefix(source, "./") && err == nil && !info.IsDir() {
+			writeFile(t, target, s.translate(c, readFile(t, filepath.Join(s.project, source))))
 			continue
 		}
+		folder := filepath.Join(s.project, source)
 		if !strings.HasPrefix(source, "./") {
+			folder = filepath.Join(s.volumes, source)
 			require.DirExists(t, filepath.Join(s.image.owned, parts[1]), "the volume %s would belong to root", source)
 		}
 		// Like Docker, this makes a folder of a source that does not exist.
-		require.NoError(t, os.MkdirAll(filepath.Join(s.volumes, source), 0o700))
+		require.NoError(t, os.MkdirAll(folder, 0o700))
 		require.NoError(t, os.MkdirAll(filepath.Dir(target), 0o700))
-		require.NoError(t, os.Symlink(filepath.Join(s.volumes, source), target))
+		require.NoError(t, os.Symlink(folder, target))
 	}
 	for _, mount := range service.Tmpfs {
 		path, _, _ := strings.Cut(mount, ":")
@@ -148,10 +151,58 @@ func (s *stack) create(name string, service composeService) *container {
 	}
 	// Without a tmpfs, this folder is missing, so temporary files fail as they would on a read-only root.
 	c.env = []string{"TMPDIR=" + filepath.Join(c.root, "tmp")}
-	for name, value := range service.Environment {
+	for name, value := range s.environment(service) {
 		c.env = append(c.env, name+"="+s.translate(c, value))
 	}
 	return c
+}
+
+// environment returns a service's variables. As in Compose, "environment" overrides "env_file", even with an empty value.
+func (s *stack) environment(service composeService) map[string]string {
+	env := map[string]string{}
+	for _, file := range service.EnvFile {
+		content, err := os.ReadFile(filepath.Join(s.project, file.Path))
+		if os.IsNotExist(err) && file.Required != nil && !*file.Required {
+			continue
+		}
+		require.NoError(s.t, err)
+		variables, err := settingsfile.ParseEnv(content)
+		require.NoError(s.t, err)
+		maps.Copy(env, variables)
+	}
+	maps.Copy(env, service.Environment)
+	return env
+}
+
+// follow runs the lines of a code block in the project's folder, and returns the last one's output.
+func (s *stack) follow(block string) (out string) {
+	for line := range strings.Lines(block) {
+		line = strings.TrimSpace(line)
+		switch words := strings.Fields(line); {
+		case line == "docker compose up -d":
+			for _, name := range slices.Sorted(maps.Keys(s.services)) {
+				if len(s.services[name].Profiles) == 0 {
+					s.up(name)
+				}
+			}
+		case strings.HasPrefix(line, "docker compose up -d --force-recreate "):
+			for _, name := range words[5:] {
+				for _, c := range s.containers[name] {
+					s.stop(c)
+				}
+				delete(s.containers, name)
+				s.up(name)
+			}
+		case strings.HasPrefix(line, "docker compose exec "):
+			output, err := s.command(s.t.Context(), s.containers[words[3]][0], words[4:]).Output()
+			require.NoError(s.t, err, "%s: %s", line, output)
+			out = string(output)
+		default:
+			require.NotContains(s.t, line, "docker", "teach follow the new command")
+			out = shell(s.t, s.project, line)
+		}
+	}
+	return strings.TrimSpace(out)
 }
 
 var (

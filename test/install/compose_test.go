@@ -4,19 +4,23 @@ package install
 
 import (
 	"encoding/json/v2"
-	"maps"
+	"fmt"
 	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/goccy/go-yaml"
 	"github.com/stretchr/testify/require"
 
+	"waybill/carrier/sim/simserver"
 	"waybill/reconcile/nightly"
 	"waybill/test/rig"
+	"waybill/test/testsim"
 )
 
 // builder is the service that builds the image.
@@ -68,31 +72,27 @@ func TestComposeServicesBuyAndReconcileALabel(t *testing.T) {
 	services := readCompose(t, map[string]string{"POSTGRES_PASSWORD": "a/b+c@d#e%f?=", "VERSION": "v1-test"})
 	s := &stack{
 		t: t, services: services, image: buildImage(t, services[builder].Build.Args),
-		volumes: t.TempDir(), addrs: map[string]string{}, containers: map[string][]*container{},
+		project: t.TempDir(), volumes: t.TempDir(), addrs: map[string]string{}, containers: map[string][]*container{},
 	}
-	for _, name := range slices.Sorted(maps.Keys(services)) {
-		if len(services[name].Profiles) == 0 {
-			s.up(name)
-		}
+	require.NoError(t, os.CopyFS(filepath.Join(s.project, "deploy"), os.DirFS("../../deploy")))
+	// These files may describe another installation. No program would start with this value.
+	for _, name := range []string{".env", "waybill.env"} {
+		writeFile(t, filepath.Join(s.project, name), "WAYBILL_KEY_TTL=wrong\n")
 	}
+	s.follow(containerStep(t, "sh", "up -d\n"))
 	requirePrometheusTargets(t, s)
-	inAPI := func(command string) string {
-		out, err := s.command(t.Context(), s.containers["api"][0], strings.Fields(command)).Output()
-		require.NoError(t, err, "%s", out)
-		return strings.TrimSpace(string(out))
-	}
+	inAPI := func(command string) string { return s.follow("docker compose exec api " + command) }
 	require.Contains(t, inAPI("waybill version"), "v1-test")
 	require.Zero(t, awaitNight(t, s).ExitStatus, "the first run, without invoices, must be clean")
 
-	createKey := regexp.MustCompile(`(?m)^docker compose exec api (.*)`).FindStringSubmatch(readFile(t, "../../docs/operators/install.md"))
-	require.NotNil(t, createKey, "the manual must say how to create a key")
-	require.Contains(t, shell(t, s.volumes, `
+	key := s.follow(containerStep(t, "sh", "--caller fulfilment"))
+	require.Contains(t, shell(t, s.project, `
 		curl -fsS "$1/console/sign-in" > /dev/null
 		curl -sS "$1/v1/labels" -H "Authorization: Bearer $2" -H 'Content-Type: application/json' -H 'Idempotency-Key: 1' -H 'Prefer: wait=30' \
 			-d '{"order_id": 1, "parcel_no": 1, "service": "ground", "weight_g": 500, "ship_to":
 				{"name": "Ada Jones", "street1": "12 Elm Street", "city": "Portland", "state": "OR", "postal_code": "97205", "country": "US"}}'
 		curl -fsS "$3/_sim/invoice" > invoices/invoice.csv`,
-		s.published("api", "8080"), inAPI(createKey[1]), s.published("carriersim", "8090")), `"state":"purchased"`)
+		s.published("api", "8080"), key, s.published("carriersim", "8090")), `"state":"purchased"`)
 	require.NotEmpty(t, readFile(t, filepath.Join(s.volumes, "carriersim", "ledger.jsonl")), "the ledger must outlive the container")
 	require.Contains(t, inAPI("waybill doctor"), "ok    accept, claim and complete as role waybill")
 
@@ -108,11 +108,64 @@ func TestComposeServicesBuyAndReconcileALabel(t *testing.T) {
 	require.Equal(t, 1, night.Sources[0].NewFiles, night.Text)
 	require.FileExists(t, night.Carriers[0].Report)
 
+	addAccountWithSecret(t, s)
+	api := s.published("api", "8080")
+	order := regexp.MustCompile(`(?s)curl -sS.*?}'`).FindString(readPage(t, installPage))
+	response := shell(t, s.project, strings.NewReplacer("http://127.0.0.1:8080", api, "$(cat admin.key)", key).Replace(order))
+	require.Regexp(t, `"state":"purchased".*"carrier":"easypost"`, response)
+	tracking := regexp.MustCompile(`"tracking_no":"(\w+)"`).FindStringSubmatch(response)[1]
+
+	cents, err := strconv.ParseFloat(regexp.MustCompile(`"cost_cents":(\d+)`).FindStringSubmatch(response)[1], 64)
+	require.NoError(t, err)
+	writeFile(t, filepath.Join(s.project, "invoices", "easypost.csv"), fmt.Sprintf(
+		"invoice_no,invoice_date,carrier,account,currency,line_no,kind,tracking_no,reference,ship_date,description,amount,invoice_total\n"+
+			"E1,%s,easypost,easypost,USD,1,freight,%s,,,Postage,%.2f,%.2[3]f\n", night.AsOf, tracking, cents/100))
+	require.Regexp(t, `(?s)easypost: clean.*New files from \S+: 1`, s.follow(containerStep(t, "sh", "reconcile nightly")))
+
+	require.Contains(t, shell(t, s.project, `curl -fsSL --cookie '' "$1/console/sign-in" -d "key=$2" -d next=/console/orders`,
+		api, s.follow(containerStep(t, "sh", "--caller admin"))), tracking)
+
 	for _, containers := range s.containers {
 		for _, c := range containers {
 			s.stop(c)
 		}
 	}
+}
+
+// containerStep returns the code block of the manual's section on containers that contains a text.
+func containerStep(t *testing.T, language, text string) string {
+	t.Helper()
+	blocks := codeBlocks(t, regexp.MustCompile(`(?s)\n### Containers\n.*?\n### `).FindString(readPage(t, installPage)), language)
+	i := slices.IndexFunc(blocks, func(block string) bool { return strings.Contains(block, text) })
+	require.NotEqual(t, -1, i, "the manual has no step with %q", text)
+	return blocks[i]
+}
+
+// addAccountWithSecret follows the manual's steps for EasyPost. A simulator that requires the secret stands in for it.
+func addAccountWithSecret(t *testing.T, s *stack) {
+	t.Helper()
+	_, url := testsim.Start(t, simserver.Config{Secret: "EZTK-your-test-key", Now: time.Now})
+	path := filepath.Join(s.project, "deploy", "carriers.yaml")
+	writeFile(t, path, strings.Replace(readFile(t, path), "default_carrier: sim", "default_carrier: easypost", 1)+
+		containerStep(t, "yaml", "secret_env")+"    base_url: "+url+"/sandbox/easypost/v2\n")
+
+	// A reader may copy these from another installation. They must have no effect.
+	settings := containerStep(t, "sh", "EASYPOST_API_KEY=")
+	for name := range strings.FieldsSeq(`DATABASE_URL PGPASSWORD WAYBILL_CARRIERS
+		WAYBILL_API_ADDR WAYBILL_ADMIN_ADDR WAYBILL_API_ADMIN_ADDR WAYBILL_WORKER_ADMIN_ADDR`) {
+		settings += name + "=wrong\n"
+	}
+	writeFile(t, filepath.Join(s.project, "compose.env"), settings)
+	for name, service := range s.services {
+		require.Equal(t, slices.Contains([]string{"api", "worker", "reconcile"}, name), s.environment(service)["EASYPOST_API_KEY"] != "", name)
+	}
+
+	for _, summary := range nightSummaries(t, s) {
+		require.NoError(t, os.Remove(summary))
+	}
+	require.Contains(t, s.follow(containerStep(t, "sh", "--force-recreate")), "ok    carrier easypost")
+	requirePrometheusTargets(t, s)
+	require.Zero(t, awaitNight(t, s).ExitStatus)
 }
 
 // requirePrometheusTargets waits until every container that deploy/prometheus.yml would scrape is ready.
