@@ -1,12 +1,13 @@
-# The commits of releases 0.1 to 0.5.0, oldest first. Their programs, clients, configuration and data must keep working.
-# Only the last one can run beside this build.
-RELEASES := d895741 65a87fb e30978c4 e7ae5a9f 7c22a901
+# The commits of releases 0.1 to 0.6.0, oldest first. Their programs, clients, configuration and data must keep working.
+# Only the previous release can run beside this build, whichever releases a command selects with RELEASES=.
+PREVIOUS_COMMIT := eb30429c
+RELEASES := d895741 65a87fb e30978c4 e7ae5a9f 7c22a901 $(PREVIOUS_COMMIT)
 RELEASE_TREES := $(RELEASES:%=$(CACHE)/release-%)
 
 # Without the history, the tests that need the previous release skip themselves.
-PREVIOUS_TREE := $(shell git cat-file -e $(lastword $(RELEASES)) 2>/dev/null && echo $(lastword $(RELEASE_TREES)))
-test-long chaos pgbouncer: $(PREVIOUS_TREE)
-test-long chaos pgbouncer: export PREVIOUS_RELEASE = $(PREVIOUS_TREE)
+PREVIOUS_TREE := $(shell git cat-file -e $(PREVIOUS_COMMIT) 2>/dev/null && echo $(CACHE)/release-$(PREVIOUS_COMMIT))
+test-long chaos pgbouncer compat drills: $(PREVIOUS_TREE)
+test-long chaos pgbouncer compat drills: export PREVIOUS_RELEASE = $(PREVIOUS_TREE)
 
 APIDIFF_VERSION := v0.0.0-20261121134650-e1094eeca1b5
 OASDIFF_VERSION := v1.39.0
@@ -25,7 +26,7 @@ ifndef ALL_SUITES
 	$(WITH_POSTGRES) go test -vet=off -count=1 -run ReadsTheBacklog ./outbox ./internal/worker/riverpatch
 endif
 
-$(RELEASE_TREES): $(CACHE)/release-%:
+$(sort $(RELEASE_TREES) $(PREVIOUS_TREE)): $(CACHE)/release-%:
 	@git cat-file -e $* || { echo "Commit $* is missing: run git fetch --unshallow" >&2; exit 1; }
 	rm -rf $@.tmp && mkdir -p $@.tmp
 	git archive $* | tar -x -C $@.tmp

@@ -39,7 +39,7 @@ func testArchive(t *testing.T, released string) {
 	sim.takeCalls()
 
 	s.upgrade()
-	asReleased, erased := h.replays[rejected], h.replays[rejected]
+	erased := h.replays[rejected]
 	erased.body = strings.Replace(erased.body, `,"carrier_message":"No delivery to this address."`, "", 1) // An archived order is erased.
 	h.replays[rejected] = erased
 	h.requireUnchanged(s)
@@ -61,14 +61,16 @@ func testArchive(t *testing.T, released string) {
 	h.requireUnchanged(s)
 	if isPrevious(t, released) {
 		s.restart(released)
-		h.replays[rejected] = asReleased
 		h.requireUnchanged(s)
 	}
 
 	out, err := s.command(current, "worker", "archive", "erase-messages", "--archive", folder, "--actor", "ops", "--why", "test").Output()
 	require.NoError(t, err, "%s", out)
-	require.Contains(t, string(out), "Replaced 1 file.")
-	h.replays[rejected] = erased
+	if includes(t, released, "eb30429c") { // It archives no messages.
+		require.Contains(t, string(out), "Replaced 0 files.")
+	} else {
+		require.Contains(t, string(out), "Replaced 1 file.")
+	}
 	h.requireUnchanged(s)
 }
 

@@ -132,3 +132,44 @@ func testReopenedMonth(t *testing.T, released string) {
 		s.finance("close 2026-04 --actor=ann")
 	}
 }
+
+// testIncrementalCloses upgrades with two months that the release has closed from its nightly checkpoint. This build must
+// close the third month before its own first run, and the fourth after it. Every close must match a full evaluation.
+func testIncrementalCloses(t *testing.T, released string) {
+	b := newReviewedBooks(t, released)
+	journals := map[string]string{}
+	closeMonth := func(month string) {
+		require.Equal(t, []string{"usps"}, b.query(`SELECT carrier FROM reconcile_checkpoints WHERE checkpoint ->> 'Version' <> '0'`),
+			"the close needs a checkpoint to resume from")
+		journals[month] = b.finance("journal " + month + " --detail --preview --full")
+		b.finance("close " + month + " --actor=ann")
+		for closed, want := range journals {
+			require.Equal(t, want, b.finance("journal "+closed+" --detail"), "%s after the close of %s", closed, month)
+		}
+	}
+	b.bill("I1", "2026-03-07", "224.00", append(freightLines(17), "weight,T1,20.00")...)
+	b.nightOf("2026-04-01", 1)
+	closeMonth("2026-03")
+	b.bill("I2", "2026-04-07", "12.00", "freight,T18,12.00")
+	b.nightOf("2026-05-01", 1)
+	closeMonth("2026-04")
+	b.bill("I3", "2026-05-07", "12.00", "freight,T19,12.00")
+	b.nightOf("2026-06-01", 1)
+	b.finance("payments record I1 --amount=204.00 --date=2026-04-20 --reference=ACH-1 --actor=ann")
+	preview := b.finance("journal 2026-05 --detail --preview")
+	require.Regexp(t, `adjustment.*ACH-1`, preview)
+
+	b.switchTo(current)
+	closeMonth("2026-05")
+	require.Equal(t, preview, journals["2026-05"])
+	b.bill("I4", "2026-06-07", "24.00", "freight,T20,12.00", "freight,T2,12.00")
+	b.nightOf("2026-07-01", 1)
+	closeMonth("2026-06")
+	require.Regexp(t, `hold.*12\.00`, journals["2026-06"], "the release has already booked the freight of T2")
+
+	if isPrevious(t, released) {
+		b.tree = released
+		b.finance("payments record I2 --amount=12.00 --date=2026-07-20 --reference=ACH-2 --actor=ann")
+		closeMonth("2026-07")
+	}
+}

@@ -70,6 +70,9 @@ type simulator struct {
 	// refuseAddress makes ShipEngine refuse the next purchase with invalidAddress.
 	refuseAddress atomic.Bool
 
+	// refuseVoids makes an account of the kind sim refuse every void.
+	refuseVoids atomic.Bool
+
 	mu    sync.Mutex
 	calls []call
 }
@@ -98,6 +101,11 @@ func startSimulator(t *testing.T, k kind) *simulator {
 				fmt.Fprint(w, invalidAddress)
 				return
 			}
+		}
+		if strings.HasSuffix(r.URL.Path, "/void") && sim.refuseVoids.Load() {
+			w.Header().Set("Content-Type", "application/json")
+			fmt.Fprint(w, `{"status": "refused", "code": "too_late"}`)
+			return
 		}
 		sim.ServeHTTP(w, r)
 	}))

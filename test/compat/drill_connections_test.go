@@ -201,8 +201,7 @@ func drillReplica(t *testing.T) {
 	h.archive(current, t.TempDir())
 	h.env = append(h.env, "DATABASE_URL="+pgrig.NewEndpoint(t, pgrig.Standby(t, primary)).URL(t, url))
 
-	trees := releaseTrees(t)
-	for _, h.tree = range []string{trees[len(trees)-1], current} {
+	for _, h.tree = range []string{previousTree(t), current} {
 		h.printReports()
 		for _, command := range []string{"doctor", "api migrate", "api keys create --caller=shop --scopes=labels:read", "reconcile close 2026-04 --preview"} {
 			out, err := h.command(h.tree, "waybill", strings.Fields(command)...).CombinedOutput()

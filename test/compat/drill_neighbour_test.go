@@ -119,8 +119,7 @@ func drillUpgradesUnderPublication(t *testing.T, n *neighbourhood) {
 
 // drillMigrateDuringBackup upgrades the previous release, which keeps buying while the migration waits for pg_dump.
 func drillMigrateDuringBackup(t *testing.T, n *neighbourhood) {
-	trees := releaseTrees(t)
-	n.install(t, trees[len(trees)-1])
+	n.install(t, previousTree(t))
 	finishBackup := n.beginBackup()
 	migration := n.launcher(current).Start(t, "api", "migrate")
 	_, err := migration.AwaitLine(t.Context(), "application 'pg_dump', user "+pgrig.Owner+", transaction open for")

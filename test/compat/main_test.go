@@ -74,10 +74,14 @@ func TestReleases(t *testing.T) {
 			{"ConnectorDeclaration", testConnectorDeclaration, "e7ae5a9f"},
 			{"WavesAndHolds", testWavesAndHolds, "7c22a901"},
 			{"StoppedParcels", testStoppedParcels, "7c22a901"},
-			{"ReviewAfterUpgrade", testReviewAfterUpgrade, "7c22a901"},
-			{"MisreadFileIsRequested", testMisreadFileIsRequested, "e7ae5a9f"},
 			{"RegulatedGoods", testRegulatedGoods, "7c22a901"},
 			{"SharedAccountsAndDecisionsByCause", testSharedAccountsAndDecisionsByCause, "7c22a901"},
+			{"LostOrderWithASkippedAlternative", testLostOrderWithASkippedAlternative, "7c22a901"},
+			{"CancelledLabels", testCancelledLabels, "eb30429c"},
+			{"RefusedVoids", testRefusedVoids, "eb30429c"},
+			{"Confirmations", testConfirmations, "eb30429c"},
+			{"RepeatedCharges", testRepeatedCharges, "eb30429c"},
+			{"IncrementalCloses", testIncrementalCloses, "eb30429c"},
 		} {
 			if includes(t, released, check.since) {
 				run(check.name, check.run)
@@ -90,6 +94,11 @@ func TestReleases(t *testing.T) {
 		}
 		if commit(released) == "7c22a901" {
 			run("GoodsThatAreRefusedToday", testGoodsThatAreRefusedToday)
+			run("ReviewAfterUpgrade", testReviewAfterUpgrade)
+		}
+		// Only these releases misread a USPS transaction that covers several parcels.
+		if commit(released) == "e7ae5a9f" || commit(released) == "7c22a901" {
+			run("MisreadFileIsRequested", testMisreadFileIsRequested)
 		}
 		// This is the last release that knows no declared goods, and lets a payer's number follow an order anywhere.
 		if commit(released) == "e7ae5a9f" {
@@ -104,7 +113,6 @@ func TestReleases(t *testing.T) {
 		if isPrevious(t, released) {
 			run("NightlyRunAfterRollback", testNightlyRunAfterRollback)
 			run("WorkerUsesNoSkippedAlternative", testWorkerUsesNoSkippedAlternative)
-			run("WorkerLeavesALostOrderWithASkippedAlternative", testWorkerLeavesALostOrderWithASkippedAlternative)
 		}
 		// A process of these releases that is still running after the upgrade must not damage newer data.
 		if !includes(t, released, "e30978c4") {
@@ -125,11 +133,18 @@ func releaseTrees(t *testing.T) []string {
 	return trees
 }
 
+// previousTree returns the source tree of the previous release, even if RELEASES leaves it out.
+func previousTree(t *testing.T) string {
+	t.Helper()
+	tree := os.Getenv("PREVIOUS_RELEASE")
+	require.NotEmpty(t, tree, "PREVIOUS_RELEASE is not set: run make compat or make drills")
+	return tree
+}
+
 // isPrevious reports whether a release is the latest one. Only that one can run beside this build, or be rolled back to.
 func isPrevious(t *testing.T, released string) bool {
 	t.Helper()
-	trees := releaseTrees(t)
-	return released == trees[len(trees)-1]
+	return released == previousTree(t)
 }
 
 // commit returns the name of the release in a tree.

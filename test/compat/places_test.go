@@ -65,29 +65,26 @@ func testPlacesKeepTheirBytes(t *testing.T, released string) {
 	require.ElementsMatch(t, send(func(s *stack) { s.start("worker") }), send((*stack).upgrade))
 }
 
-// testWorkerLeavesNewPlaces runs the release's worker with orders that this build has accepted, as in a rolling upgrade or
-// after a rollback.
+// testWorkerLeavesNewPlaces runs the release's worker with orders that this build has accepted. That worker is outdated, and
+// must send none of them.
 func testWorkerLeavesNewPlaces(t *testing.T, released string) {
 	sim := startSimulator(t, simKind)
 	s := newStack(t, current, testfile.Temp(t, "carriers.yaml", sim.allKindsYAML()))
 	s.shortenLease()
 	s.start("api", "serve")
-	inASCII := orderAt(5, "usps", "PRIORITY_MAIL_INTERNATIONAL").exportedTo("FR", "69001")
-	for _, o := range append(placeOrders(), inASCII) {
+	orders := append(placeOrders(), orderAt(5, "usps", "PRIORITY_MAIL_INTERNATIONAL").exportedTo("FR", "69001"))
+	for _, o := range orders {
 		require.Equal(t, http.StatusAccepted, s.post(o).status)
 	}
-	s.stop()
 
 	s.restart(released)
-	saved := s.finish(inASCII, http.StatusCreated)
-	for _, o := range placeOrders() {
+	for _, o := range orders {
 		s.awaitWaiting(o, "worker_outdated")
 	}
-	require.Equal(t, 1, strings.Count(fmt.Sprint(sim.takeCalls()), "Newtown"))
+	require.NotContains(t, fmt.Sprint(sim.takeCalls()), "Newtown")
 
 	s.upgrade()
-	require.Equal(t, saved, s.post(inASCII))
-	for _, o := range placeOrders() {
+	for _, o := range orders {
 		s.finish(o, http.StatusCreated)
 	}
 }

@@ -40,7 +40,12 @@ func (b reviewedBooks) bill(number, date, total string, lines ...string) {
 
 func (b reviewedBooks) night(status int) string {
 	b.t.Helper()
-	return b.run(status, "reconcile", "nightly", "--config", b.config, "--as-of=2026-03-15")
+	return b.nightOf("2026-03-15", status)
+}
+
+func (b reviewedBooks) nightOf(date string, status int) string {
+	b.t.Helper()
+	return b.run(status, "reconcile", "nightly", "--config", b.config, "--as-of", date)
 }
 
 // testOpeningPaymentStaysPaid upgrades an invoice that was marked as paid while 4.00 of it was withheld.
@@ -97,4 +102,46 @@ func testMisreadFileIsRequested(t *testing.T, released string) {
 	require.NoError(t, os.WriteFile(path, export, 0o600))
 	b.night(0)
 	require.Equal(t, []string{"2400"}, b.query(`SELECT cents::text FROM invoice_totals`))
+}
+
+// testRepeatedCharges upgrades with three repeated charges: one accepted, one disputed and one undecided. This build must keep
+// their findings, credit the dispute, and recognise a new repeat of a charge that the release has stored.
+func testRepeatedCharges(t *testing.T, released string) {
+	b := newReviewedBooks(t, released)
+	b.bill("I1", "2026-03-07", "244.00", append(freightLines(20), "weight,T1,1.00", "weight,T2,1.00", "weight,T3,1.00", "weight,T4,1.00")...)
+	b.bill("I2", "2026-03-14", "3.00", "weight,T1,1.00", "weight,T2,1.00", "weight,T3,1.00")
+	b.night(1)
+	decide := func(command, parcel string) {
+		ids := b.query(`SELECT finding_id FROM findings WHERE kind = 'possible_duplicate_line' AND tracking_no = $1`, parcel)
+		require.Len(t, ids, 1)
+		b.finance(command + " --actor=ann --why=checked " + ids[0])
+	}
+	decide("findings ack", "T1")
+	decide("findings dispute", "T2")
+	require.Contains(t, b.night(1), " 245.00 to pay, 2.00 withheld")
+	books := func() string { return b.finance("findings list --state=all", "invoices", "disputes") }
+	before := books()
+
+	b.switchTo(current)
+	require.Equal(t, before, books())
+	b.night(1)
+	require.Equal(t, before, books(), "after a run from the release's checkpoint")
+	b.query(`UPDATE reconcile_checkpoints SET checkpoint = NULL RETURNING ''`)
+	b.night(1)
+	require.Equal(t, before, books(), "after a full evaluation")
+
+	b.bill("I3", "2026-03-15", "1.00", "weight,T4,1.00")
+	require.Contains(t, b.night(1), " 245.00 to pay, 3.00 withheld")
+	decide("credits record --amount=1.00 --date=2026-03-15 --reference=CR-1", "T2")
+	decide("findings ack", "T3")
+	decide("findings dispute", "T4")
+	require.Contains(t, b.night(0), " 246.00 to pay, 1.00 withheld")
+}
+
+// freightLines bills the first labels of [reviewedBooks] at their price.
+func freightLines(count int) (lines []string) {
+	for n := range count {
+		lines = append(lines, fmt.Sprintf("freight,T%d,12.00", n+1))
+	}
+	return lines
 }

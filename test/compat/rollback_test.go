@@ -3,7 +3,6 @@
 package compat
 
 import (
-	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -28,11 +27,7 @@ func testNightlyRunAfterRollback(t *testing.T, released string) {
 	rules := example("finance/reconcile.md", "carriers") + "  sim:" + strings.ReplaceAll("\n"+example("operators/upgrading.md", "tolerances"), "\n", "\n    ")
 	require.NoError(t, os.WriteFile(b.config, []byte(testfile.Read(t, b.config)+"rules: "+testfile.Temp(t, "rules.yaml", rules)+"\n"), 0o600))
 
-	var lines []string
-	for n := 1; n <= 20; n++ {
-		lines = append(lines, fmt.Sprintf("freight,T%d,12.00", n))
-	}
-	b.bill("I1", "2026-03-07", "262.00", append(lines, "weight,T1,1.00", "weight,T2,1.00", "weight,T3,20.00")...)
+	b.bill("I1", "2026-03-07", "262.00", append(freightLines(20), "weight,T1,1.00", "weight,T2,1.00", "weight,T3,20.00")...)
 	b.bill("I2", "2026-03-14", "2.00", "weight,T1,1.00", "weight,T2,1.00")
 	b.night(1)
 	b.finance("findings dispute --actor=ann --why=wrong "+strings.Join(b.query(`SELECT finding_id FROM findings WHERE tracking_no IN ('T2', 'T3', '')`), " "),
@@ -42,16 +37,17 @@ func testNightlyRunAfterRollback(t *testing.T, released string) {
 	findings := func() []string {
 		return b.query(`SELECT concat_ws(' ', tracking_no, state, hold_cents) FROM findings WHERE state <> 'cleared' AND hold_cents > 0 ORDER BY 1`)
 	}
-	before := books()
+	before, withheld := books(), findings()
+	require.Equal(t, []string{"T1 new 100", "T2 disputed 100", "T3 disputed 2000"}, withheld)
 
 	b.restart(released)
 	b.finish(simKind.order(100), http.StatusCreated)
-	b.night(0)
-	require.Equal(t, []string{"T3 disputed 2000"}, findings(), "the release does not find the two repeats")
+	require.Contains(t, b.night(1), " 0.00 to pay, 22.00 withheld")
+	require.Equal(t, withheld, findings())
 	require.Equal(t, before, books())
 
 	b.upgrade()
 	require.Contains(t, b.night(1), " 0.00 to pay, 22.00 withheld")
-	require.Equal(t, []string{"T1 open 100", "T2 disputed 100", "T3 disputed 2000"}, findings())
+	require.Equal(t, withheld, findings())
 	require.Equal(t, before, books())
 }

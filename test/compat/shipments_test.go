@@ -169,9 +169,9 @@ func testWorkerUsesNoSkippedAlternative(t *testing.T, released string) {
 	}
 }
 
-// testWorkerLeavesALostOrderWithASkippedAlternative repeats an order whose label was bought at FedEx before the upgrade, and
-// then lost in a restore. The API now skips FedEx for that order, so the release's worker would buy a second label.
-func testWorkerLeavesALostOrderWithASkippedAlternative(t *testing.T, released string) {
+// testLostOrderWithASkippedAlternative repeats an order whose label was bought at FedEx before the upgrade, and
+// then lost in a restore. The API now skips FedEx for that order, but no worker may buy a second label.
+func testLostOrderWithASkippedAlternative(t *testing.T, released string) {
 	sim, lostSince := startSimulator(t, simKind), time.Now().Format(time.RFC3339)
 	carriers := testfile.Temp(t, "carriers.yaml", sim.allKindsYAML())
 	lost := newStack(t, released, carriers)
@@ -189,11 +189,12 @@ func testWorkerLeavesALostOrderWithASkippedAlternative(t *testing.T, released st
 	require.Equal(t, http.StatusAccepted, s.post(repeat).status)
 	s.tree = released
 	worker := s.start("worker")
-	s.awaitWaiting(repeat, "worker_outdated")
-	worker.Kill()
-
-	s.tree = current
-	s.start("worker")
+	if !isPrevious(t, released) {
+		s.awaitWaiting(repeat, "worker_outdated")
+		worker.Kill()
+		s.tree = current
+		s.start("worker")
+	}
 	s.awaitTrue(`(SELECT settled_by = 'person' FROM label_intents) IS TRUE`)
 	require.Len(t, sim.charged(), 1)
 }

@@ -10,6 +10,7 @@ import (
 	"net/http/cookiejar"
 	"net/url"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -43,7 +44,12 @@ func (s *stack) signIn() *console {
 func (c *console) submit(wantStatus int, path, form string) string {
 	c.t.Helper()
 	form += "&" + url.Values{"csrf": {c.csrf}, "nonce": {rand.Text()}}.Encode()
-	r, err := http.NewRequestWithContext(c.t.Context(), http.MethodPost, c.url+"/console"+path, strings.NewReader(form))
+	return c.request(wantStatus, http.MethodPost, path, form)
+}
+
+func (c *console) request(wantStatus int, method, path, form string) string {
+	c.t.Helper()
+	r, err := http.NewRequestWithContext(c.t.Context(), method, c.url+"/console"+path, strings.NewReader(form))
 	require.NoError(c.t, err)
 	r.Header = http.Header{"Content-Type": {"application/x-www-form-urlencoded"}, "Origin": {c.url}}
 	got, err := c.browser.Do(r)
@@ -55,6 +61,20 @@ func (c *console) submit(wantStatus int, path, form string) string {
 	return string(body)
 }
 
+var simTrackingNumber = regexp.MustCompile(`SIM\w{8,}`)
+
+// listed returns the tracking numbers in one view of the orders.
+func (c *console) listed(view string) []string {
+	c.t.Helper()
+	return slices.Compact(simTrackingNumber.FindAllString(c.request(http.StatusOK, http.MethodGet, "/orders?view="+view, ""), -1))
+}
+
+// nextWave creates a wave, and returns its tracking numbers.
+func (c *console) nextWave() []string {
+	c.t.Helper()
+	return simTrackingNumber.FindAllString(c.submit(http.StatusOK, "/waves", "format=pdf&dpi=0"), -1)
+}
+
 // testWavesAndHolds upgrades with a wave that is half printed, a queued label, and the holds of an operator and a caller.
 // This build must print each label once, and keep the held ones back until they are released.
 func testWavesAndHolds(t *testing.T, released string) {
@@ -62,11 +82,8 @@ func testWavesAndHolds(t *testing.T, released string) {
 	s.restart(released)
 	c := s.signIn()
 	buy := func(id int) response { return s.finish(simKind.order(id), http.StatusCreated) }
-	nextWave := func() []string {
-		return regexp.MustCompile(`SIM\w{8,}`).FindAllString(c.submit(http.StatusOK, "/waves", "format=pdf&dpi=0"), -1)
-	}
 	printed, unprinted := buy(1), buy(2)
-	require.Equal(t, []string{printed.field("tracking_no"), unprinted.field("tracking_no")}, nextWave())
+	require.Equal(t, []string{printed.field("tracking_no"), unprinted.field("tracking_no")}, c.nextWave())
 	require.Contains(t, c.submit(http.StatusOK, "/waves/1", "first=1&last=1"), "%PDF")
 	queued, byOperator, byCaller := buy(3), buy(4), buy(5)
 	c.submit(http.StatusOK, "/labels/"+byOperator.field("label_id")+"/hold", "seen=1&why=Damaged")
@@ -77,7 +94,7 @@ func testWavesAndHolds(t *testing.T, released string) {
 	h.requireUnchanged(s)
 	require.Contains(t, c.submit(http.StatusConflict, "/waves/1", "first=1&last=1"), "Reprint")
 	require.Contains(t, c.submit(http.StatusOK, "/waves/1", "first=2&last=2"), "%PDF")
-	require.Equal(t, []string{queued.field("tracking_no")}, nextWave())
+	require.Equal(t, []string{queued.field("tracking_no")}, c.nextWave())
 	manifest := order{"day", fmt.Sprintf(`{"label_ids": [%q, %q, %q]}`, queued.field("label_id"), byOperator.field("label_id"), byCaller.field("label_id"))}
 	var made response
 	s.await("the manifest is finished", func() bool {
@@ -88,28 +105,27 @@ func testWavesAndHolds(t *testing.T, released string) {
 		require.Contains(t, gjson.Get(made.body, "left_off").Raw, held.field("label_id"))
 	}
 	c.submit(http.StatusOK, "/labels/release", fmt.Sprintf("item=%s&seen.%[1]s=2&why=Repacked", byOperator.field("label_id")))
-	require.Equal(t, []string{byOperator.field("tracking_no")}, nextWave())
+	require.Equal(t, []string{byOperator.field("tracking_no")}, c.nextWave())
 }
 
-// testStoppedParcels lets the released worker buy the next versions on the current schema. An operator's hold from before the upgrade
-// must pass on, a caller's must not, and changed_from must report what that worker has changed.
+// testStoppedParcels lets the released API accept the next versions on the current schema. An operator's hold from before the upgrade
+// must pass on, a caller's must not, and changed_from must report what the purchases have changed.
 func testStoppedParcels(t *testing.T, released string) {
 	s := newStack(t, released, startSimulator(t, simKind).carriersFile, "WAYBILL_CONSOLE=true")
 	s.restart(released)
-	buy := func(id, version int) response {
-		o := simKind.order(id)
-		return s.finish(order{fmt.Sprint(id, "v", version), fmt.Sprintf(`{"label_version": %d, %s`, version, o.body[1:])}, http.StatusCreated)
-	}
-	byOperator, byCaller := buy(1, 1), buy(2, 1)
+	byOperator, byCaller := s.buyVersion(1, 1), s.buyVersion(2, 1)
 	s.signIn().submit(http.StatusOK, "/labels/"+byOperator.field("label_id")+"/hold", "seen=1&why=Damaged")
 	require.Equal(t, http.StatusOK, s.send(http.MethodPut, s.url+byCaller.location+"/hold", order{body: `{"on": true}`}).status)
 	s.query(`UPDATE labels SET void_state = 'refused', void_message = 'Not at 4417 N EXAMPLE AVE' RETURNING void_state`)
 	s.run(0, "api", "erase", "2", "--actor", "ops", "--why", "request")
 
-	require.NoError(t, s.command(current, "api", "migrate").Run())
+	s.switchTo(current)
+	if !isPrevious(t, released) { // An outdated worker cannot buy.
+		s.start("worker")
+	}
 	require.Equal(t, []string{"1"}, s.query(`SELECT order_id::text FROM labels WHERE void_message <> ''`), "only the erased order loses its text")
 	since := time.Now().UTC().Format(time.RFC3339Nano)
-	held, free := buy(1, 2), buy(2, 2)
+	held, free := s.buyVersion(1, 2), s.buyVersion(2, 2)
 
 	s.upgrade()
 	changed := s.send(http.MethodGet, s.url+"/v1/labels?changed_from="+since, order{}).body

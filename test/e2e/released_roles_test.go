@@ -20,10 +20,11 @@ func TestReleasedRoles(t *testing.T) {
 	t.Parallel()
 	trees := strings.Fields(os.Getenv("RELEASE_TREES"))
 	require.NotEmpty(t, trees, "RELEASE_TREES is not set: run make compat")
-	for i, tree := range trees {
+	for _, tree := range trees {
 		t.Run(filepath.Base(tree), func(t *testing.T) {
 			t.Parallel()
-			upgradeWithRoles(t, version{"released", filepath.Join(tree, "bin")}, version{"ours", binaries}, i == len(trees)-1)
+			bin := filepath.Join(tree, "bin")
+			upgradeWithRoles(t, version{"released", bin}, version{"ours", binaries}, bin == previousRelease(t))
 		})
 	}
 }
