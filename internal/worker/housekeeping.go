@@ -39,6 +39,9 @@ const (
 	// reconsiderEvery is how often manual reviews are checked for a cause that has gone.
 	reconsiderEvery = 30 * time.Second
 
+	// storageBackoff exceeds the time for which a failed check or deletion in the document store is not repeated.
+	storageBackoff = 90 * time.Second
+
 	// gaugeEvery is how old the gauges of intents may be. An intent in doubt must show within a minute.
 	gaugeEvery = 5 * time.Second
 )
@@ -46,10 +49,11 @@ const (
 // housekeeping keeps running until ctx ends.
 func (w *worker) housekeeping(ctx context.Context) *sync.WaitGroup {
 	o, s, logger := w.outbox, w.sender, w.logger
-	tasks := monitor.Tasks{Log: monitor.NewLog(logger, "housekeeping will be tried again", "housekeeping works again"), Registry: w.registry}
+	log := monitor.NewLog(logger, "housekeeping will be tried again", "housekeeping works again")
 	var running sync.WaitGroup
 	start := func(name string, p pace, task func(context.Context) error) {
 		logger.Debug("housekeeping is scheduled", zap.String("task", name))
+		tasks := monitor.Tasks{Log: log, Registry: w.registry, Backoff: p.backoff}
 		step := w.paced(logger.With(zap.String("task", name)), p, task)
 		running.Go(func() { tasks.Run(connlimit.With(ctx, p.class, name), name, step) })
 	}
@@ -86,10 +90,10 @@ func (w *worker) housekeeping(ctx context.Context) *sync.WaitGroup {
 	every("sweep events", sweepEvery, s.Sweep)
 	every("gauge events", gaugeEvery, s.Gauge)
 	every("sweep statistics", time.Hour, o.SweepStats)
-	start("prove storage ownership", pace{every: storage.MaintainEvery, class: connlimit.Short}, w.stores.Maintain)
+	start("prove storage ownership", pace{every: storage.MaintainEvery, class: connlimit.Short, backoff: storageBackoff}, w.stores.Maintain)
 	every("gauge deletions", 30*time.Second, w.stores.Gauge)
 	every("move documents", sweepEvery, drain(o.Documents().Move))
-	every("delete objects", sweepEvery, drain(o.Documents().DeleteObjects))
+	start("delete objects", pace{every: sweepEvery, backoff: storageBackoff}, drain(o.Documents().DeleteObjects))
 	every("find orphaned objects", time.Hour, drain(o.Documents().FindOrphans))
 	expire := func(name string, days int, task func(context.Context, time.Duration) (int, error)) {
 		if days > 0 {
@@ -124,7 +128,8 @@ func drain(batch func(context.Context) (int, error)) func(context.Context) error
 
 // pace sets the pause between two runs of a task.
 type pace struct {
-	every time.Duration // the shortest pause
+	every   time.Duration // the shortest pause
+	backoff time.Duration // see [monitor.Tasks]
 
 	// class is Short for a task that orders wait for, so that it does not queue behind gauges and sweeps.
 	class connlimit.Class

@@ -38,7 +38,7 @@ func (s *Stores) Maintain(ctx context.Context) error {
 		s.registered.Store(false) // A restore or a take-over has removed the row.
 	}
 	if len(records) == 0 && !s.Configured() {
-		s.reportAll(nil, "")
+		s.reportAll(nil, "", nil)
 		return nil
 	}
 	err = InParallel(records, func(r record) error {
@@ -47,11 +47,11 @@ func (s *Stores) Maintain(ctx context.Context) error {
 		}
 		return nil
 	})
-	return errors.Join(err, s.renew(ctx))
+	return errors.Join(err, s.renew(ctx, err))
 }
 
-// renew reads the state of every store, whichever process has checked it.
-func (s *Stores) renew(ctx context.Context) error {
+// renew reads the state of every store, whichever process has checked it. checkErr is the result of this process's checks.
+func (s *Stores) renew(ctx context.Context, checkErr error) error {
 	readAt := s.Now()
 	question, err := lineage.Question(ctx, s.DB)
 	if err != nil {
@@ -62,7 +62,7 @@ func (s *Stores) renew(ctx context.Context) error {
 		return err
 	}
 	p := &permit{state: Unchecked, readAt: readAt}
-	s.reportAll(records, question)
+	s.reportAll(records, question, checkErr)
 	for _, r := range records {
 		if r.location == s.location {
 			p.id, p.state, p.until = r.id, r.forUploads(question), readAt.Add(proofLasts-r.current.now.Sub(r.checkedAt))
@@ -72,9 +72,9 @@ func (s *Stores) renew(ctx context.Context) error {
 	return nil
 }
 
-func (s *Stores) reportAll(records []record, question string) {
+func (s *Stores) reportAll(records []record, question string, checkErr error) {
 	for _, r := range records {
-		s.report(r.location, r.forUploads(question))
+		s.report(r.location, r.forUploads(question), checkErr)
 	}
 	for location := range s.logged.Range {
 		if !slices.ContainsFunc(records, func(r record) bool { return r.location == location }) {
@@ -85,7 +85,7 @@ func (s *Stores) reportAll(records []record, question string) {
 }
 
 // report exports a store's state, and logs it if it has changed.
-func (s *Stores) report(location string, state State) {
+func (s *Stores) report(location string, state State, checkErr error) {
 	s.metrics.owned.SetBool(state == Owner, location)
 	if last, _ := s.logged.Swap(location, state); last == state {
 		return
@@ -98,7 +98,7 @@ func (s *Stores) report(location string, state State) {
 	case state == APIOutdated:
 		logger.Warn("uploads are stopped: "+meaning, zap.String("remedy", remedy))
 	default:
-		logger.Error("uploads and deletions are stopped: "+meaning, zap.String("remedy", remedy))
+		logger.Error("uploads and deletions are stopped: "+meaning, zap.String("remedy", remedy), zap.Error(checkErr))
 	}
 }
 

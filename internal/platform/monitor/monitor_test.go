@@ -127,6 +127,27 @@ func TestTaskIsOverdueUnlessItSucceeds(t *testing.T) {
 	}
 }
 
+func TestSkippedRunsAreNoRecovery(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		tasks, registry, logs := observed()
+		tasks.Backoff = 90 * time.Second
+		began := time.Now()
+		go tasks.Run(t.Context(), "delete", func(context.Context) (time.Duration, error) {
+			if elapsed := time.Since(began); elapsed%time.Minute == 0 && elapsed <= 5*time.Minute {
+				return time.Second, syscall.EIO
+			}
+			return time.Second, nil
+		})
+		advance(6 * time.Minute)
+		require.Zero(t, logs.FilterMessage("recovered").Len())
+		require.InDelta(t, 360, testutil.ToFloat64(registry), 0)
+		advance(time.Minute)
+		require.Equal(t, 1, logs.FilterMessage("recovered").Len())
+		require.Zero(t, testutil.ToFloat64(registry))
+	})
+}
+
 func TestThrottleDropsOnlyRepeatedErrors(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {

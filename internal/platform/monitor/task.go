@@ -20,11 +20,17 @@ var errStalled = errors.New("no progress for over a minute: the task may be wait
 type Tasks struct {
 	Log      *Log
 	Registry prometheus.Registerer
+
+	// Backoff is for a task that skips its work for a while after a failure. A run without an error counts as a
+	// success only once this time has passed since the last failure.
+	Backoff time.Duration
 }
 
 type task struct {
-	name string
-	log  *Log
+	Tasks
+
+	name     string
+	failedAt time.Time
 
 	// The next success is expected at successDue, and the next result of any kind at resultDue.
 	successDue, resultDue atomic.Pointer[time.Time]
@@ -35,7 +41,7 @@ type taskKey struct{}
 // Run calls step until ctx ends. step returns the pause before its next call. After an error, the pause is at most a minute,
 // so that one failure does not leave an hourly task overdue. The name must be unique in the process.
 func (ts Tasks) Run(ctx context.Context, name string, step func(context.Context) (time.Duration, error)) {
-	t := &task{name: name, log: ts.Log}
+	t := &task{Tasks: ts, name: name}
 	t.record(0, nil)
 	promauto.With(ts.Registry).NewGaugeFunc(prometheus.GaugeOpts{
 		Name:        "waybill_task_overdue_seconds",
@@ -69,17 +75,22 @@ func Progress(ctx context.Context, pause time.Duration) {
 func (t *task) record(pause time.Duration, err error) {
 	next := now().Add(pause)
 	t.resultDue.Store(&next)
-	if err == nil {
+	switch {
+	case err != nil:
+		t.failedAt = now()
+	case now().Sub(t.failedAt) < t.Backoff:
+		return
+	default:
 		t.successDue.Store(&next)
 	}
-	t.log.report(t.name, err, zap.String("task", t.name))
+	t.Log.report(t.name, err, zap.String("task", t.name))
 }
 
 // watch logs a task that hangs, because such a task returns no error.
 func (t *task) watch(ctx context.Context) {
 	for loop.Sleep(ctx, remindEvery) == nil {
 		if now().Sub(*t.resultDue.Load()) > remindEvery {
-			t.log.report(t.name, errStalled, zap.String("task", t.name))
+			t.Log.report(t.name, errStalled, zap.String("task", t.name))
 		}
 	}
 }
