@@ -19,10 +19,10 @@ compat: build seaweed $(RELEASE_TREES) $(APIDIFF) $(OASDIFF) $(GRPC_TOOLS) ## Up
 		$(WITH_POSTGRES) go test -vet=off -tags compat -count=1 -parallel 8 -timeout 30m -skip TestDrills $(TESTFLAGS) ./test/compat
 	RELEASE_TREES="$(RELEASE_TREES)" $(WITH_POSTGRES) go test -vet=off -tags compat -count=1 -run TestReleasedRoles ./test/e2e
 
-drills: build seaweed $(RELEASE_TREES) $(PG_PREFIX)/bin/postgres ## Rehearse restores, copies, upgrades, changes of settings and a wave after a quiet day
-	RELEASE_TREES="$(RELEASE_TREES)" UPGRADE_BIN=$(PG_PREFIX)/bin \
+drills: build seaweed $(RELEASE_TREES) $(PG_PREFIX)/bin/postgres $(PROMETHEUS) ## Rehearse outages with their alerts, restores, copies, upgrades, changes of settings and a wave after a quiet day
+	RELEASE_TREES="$(RELEASE_TREES)" UPGRADE_BIN=$(PG_PREFIX)/bin PROMTOOL=$(PROMETHEUS)/usr/bin/promtool \
 		$(WITH_POSTGRES) go test -vet=off -tags compat -count=1 -parallel 7 -timeout 30m -run TestDrills $(TESTFLAGS) ./test/compat
-ifndef ALL_SUITES
+ifeq ($(filter test-race test-long,$(ALL_SUITES)),)
 	$(WITH_POSTGRES) go test -vet=off -count=1 -run ReadsTheBacklog ./outbox ./internal/worker/riverpatch
 endif
 

@@ -17,6 +17,7 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -63,8 +64,8 @@ func newWatched(t *testing.T, c incident, s3 *seaweed.Server) *watched {
 			"AWS_ACCESS_KEY_ID="+seaweed.AccessKey, "AWS_SECRET_ACCESS_KEY="+seaweed.SecretKey)
 	}
 	tree := current
-	if trees := releaseTrees(t); c.previous {
-		tree = trees[len(trees)-1]
+	if c.previous {
+		tree = os.Getenv("PREVIOUS_RELEASE")
 	}
 	carriers := strings.ReplaceAll(testfile.Read(t, w.sim.carriersFile), w.sim.url, w.carrier.server.URL)
 	w.stack = newStackOn(t, w.cluster.URL("postgres"), tree, testfile.Temp(t, "carriers.yaml", carriers), env...)

@@ -16,6 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tidwall/gjson"
 
+	"waybill/carrier/sim/simserver"
 	"waybill/internal/platform/daemon"
 	"waybill/test/rig"
 	"waybill/test/seaweed"
@@ -60,11 +61,11 @@ const steady = 1000
 const (
 	taskRecovered    = "housekeeping works again"
 	accountRecovered = "the account is selling again"
-	timedOut         = `timeout|deadline exceeded`
+	timedOut         = `timeout|deadline exceeded|outbox is unavailable`
 )
 
 func incidents() []incident {
-	easypost := kinds[2]
+	lookup := kind{"sim", "", "ground", simserver.Lookup, `account: SIM-1`}
 	return []incident{
 		{
 			name: "WorkersRefused", begin: (*watched).lockOutWorkers, orders: 3,
@@ -79,11 +80,11 @@ func incidents() []incident {
 		{name: "APIsGetNoResponse", begin: func(w *watched) func() { return w.silence(w.apiRoute) }, orders: steady, page: "ServiceDown", apiCause: timedOut},
 		{name: "PostgresStopped", begin: (*watched).stopPostgres, page: "ServiceDown", doctor: `FAIL .*connection refused`, recovery: taskRecovered},
 		{name: "ReadOnly", begin: (*watched).makeReadOnly, orders: steady, page: "ServiceDown", cause: `read-only`, doctor: `FAIL .*read-only`, recovery: taskRecovered},
-		{name: "TransactionLocksLabels", begin: forget(`LOCK labels IN SHARE MODE`), account: easypost, orders: 3, page: "LabelsWaiting", doctor: `locks: .*'psql'`},
+		{name: "TransactionLocksLabels", begin: forget(`LOCK labels IN SHARE MODE`), account: lookup, orders: 3, page: "LabelsWaiting", doctor: `locks: .*'psql'`},
 		{name: "TransactionLocksAccount", begin: forget(`SELECT FROM dispatch_accounts FOR UPDATE`), account: upsKind, orders: steady, page: "LabelsWaiting", doctor: `locks: .*'psql'`},
 		{name: "TransactionBlocksReads", begin: forget(`LOCK labels`), orders: steady, page: "ServiceDown", doctor: `locks: .*'psql'`},
 		{name: "CarrierRefusesConnections", begin: (*watched).stopCarrier, orders: steady, page: "LabelsWaiting", cause: `connection refused`, recovery: accountRecovered},
-		{name: "CarrierUntrusted", begin: (*watched).replaceCertificate, account: easypost, orders: 1, page: "LabelsWaiting", cause: `x509: `, recovery: accountRecovered},
+		{name: "CarrierUntrusted", begin: (*watched).replaceCertificate, account: upsKind, orders: 1, page: "LabelsWaiting", cause: `x509: `, recovery: accountRecovered},
 		{name: "CarrierRefusesCredentials", begin: (*watched).revokeCredentials, orders: 3, page: "AccountBadCredentials", cause: `bad_credentials`, recovery: accountRecovered},
 
 		{name: "DocumentStoreDown", begin: (*watched).stopStore, useStore: true, orders: steady, ticket: "TaskFailing", cause: `connection refused|object storage failed`, recovery: taskRecovered},
@@ -99,11 +100,12 @@ func incidents() []incident {
 
 // TestDrillsSignals stops work in each way, and evaluates the shipped alert rules on the metrics of the real processes.
 // The incidents mostly wait, so they all run at once, whatever the value of -parallel.
+//
+//nolint:paralleltest // Beside the other drills, a starved process would log timeouts before the fault.
 func TestDrillsSignals(t *testing.T) {
-	t.Parallel()
 	s3 := seaweed.Start(t)
 	var running sync.WaitGroup
-	var installing sync.Mutex // Simultaneous installations would starve the other drills.
+	var installing sync.Mutex // Simultaneous installations would starve the incidents that have begun.
 	for _, c := range incidents() {
 		running.Go(func() {
 			t.Run(c.name, func(t *testing.T) {
@@ -157,6 +159,9 @@ func (c incident) play(t *testing.T, w *watched) {
 	}
 	require.Regexp(t, c.cause, firstWarning(workerLog()))
 	require.Regexp(t, c.apiCause, firstWarning(apiLog()))
+	if c.recovery != "" && c.page != "ServiceDown" { // Tasks that only read can survive a database fault.
+		require.NotContains(t, strings.Join(workerLog(), ""), c.recovery)
+	}
 	require.NotContains(t, rig.Log(t, worker), carrierText)
 	if c.page == "ServiceDown" && c.orders != steady {
 		require.LessOrEqual(t, linesInPeriod(lines), maxLines, "%s", workerLog())
