@@ -65,10 +65,10 @@ test: test-tools ## Run the quick tier: all packages and end-to-end tests (PACKA
 SUITES := test-race test-crash test-long compat drills conformance objects test-reconcile test-browser \
 	test-deploy test-install ha test-archive test-kafka day bench
 
-# ALL_SUITES tells a suite to leave out the tests that another suite runs.
+# ALL_SUITES lists the suites of this run, so that each can leave out the tests that another one runs.
 test-all: FAULTS = 3
 test-all: test ## Run make test and every suite in the "Full tier" group, and print the time of each (WITHOUT=ha)
-	@ALL_SUITES=1 FAULTS=$(FAULTS) DAY=$(DAY) BENCHFLAGS='$(BENCHFLAGS)' VENDOR_DATA='$(VENDOR_DATA)' RECORDINGS='$(RECORDINGS)' \
+	@ALL_SUITES='$(filter-out $(WITHOUT),$(SUITES))' FAULTS=$(FAULTS) DAY=$(DAY) BENCHFLAGS='$(BENCHFLAGS)' VENDOR_DATA='$(VENDOR_DATA)' RECORDINGS='$(RECORDINGS)' \
 		scripts/timed $(filter-out $(WITHOUT),$(SUITES))
 
 ##@ Check

@@ -17,7 +17,7 @@ LONG := $(shell grep '^Test' test/long-tests.txt | paste -sd '|' -)
 LONG_PACKAGES = $(sort $(dir $(shell grep -rlE --include='*_test.go' '^func ($(LONG))\>' .)))
 
 # make test-race includes the long tests of its packages.
-RACED = $(if $(ALL_SUITES),$(subst /.../,/%,$(CONCURRENT:=/)))
+RACED = $(if $(filter test-race,$(ALL_SUITES)),$(subst /.../,/%,$(CONCURRENT:=/)))
 
 # The end-to-end tests run alone, because they put real processes with short leases under load.
 test-long: test-tools c-compiler python ## Run the tests in test/long-tests.txt, such as chaos and upgrades
