@@ -257,7 +257,7 @@ func (f *front) serve(handler http.Handler, certificates ...tls.Certificate) {
 	require.NoError(f.t, err)
 	f.server = &httptest.Server{
 		Listener: listener, TLS: &tls.Config{Certificates: certificates},
-		Config: &http.Server{Handler: handler, ErrorLog: log.New(io.Discard, "", 0)},
+		Config: &http.Server{Handler: handler, ReadHeaderTimeout: time.Minute, ErrorLog: log.New(io.Discard, "", 0)},
 	}
 	f.server.StartTLS()
 }

@@ -102,15 +102,11 @@ tests:
         expr: min by (alertname, severity) (min_over_time(timestamp(ALERTS{alertstate="firing"})[%[3]s:%[2]s]))
     input_series:
 `, rules, scrapeEvery, time.Duration(steps-1)*scrapeEvery)
+	ruleText := testfile.Read(t, rules)
 	for name, samples := range r.series {
-		values := make([]string, steps)
-		for i := range values {
-			values[i] = "stale"
-			if value, ok := samples[min(i, r.scrapes-1)]; ok {
-				values[i] = strconv.FormatFloat(value, 'f', -1, 64)
-			}
+		if metric, _, _ := strings.Cut(name, "{"); strings.Contains(ruleText, metric) {
+			fmt.Fprintf(&test, "      - {series: %q, values: %q}\n", name, r.values(samples, steps))
 		}
-		fmt.Fprintf(&test, "      - {series: %q, values: %q}\n", name, strings.Join(values, " "))
 	}
 	// The test expects no alert, because promtool prints a result only if it is unexpected.
 	out, err := exec.CommandContext(t.Context(), os.Getenv("PROMTOOL"), "test", "rules", testfile.Temp(t, "drill.yml", test.String())).CombinedOutput()
@@ -125,4 +121,25 @@ tests:
 		fired[m[2]][m[1]] = time.Duration(seconds) * time.Second
 	}
 	return fired
+}
+
+// values writes a series in the notation of promtool. After the recording, it repeats the latest sample of the
+// last three scrapes, because one slow scrape can lack the gauges that are read from the database.
+func (r *recording) values(samples map[int]float64, steps int) string {
+	values, held := make([]string, steps), "stale"
+	for i := range values {
+		value, ok := samples[i]
+		switch {
+		case ok:
+			values[i] = strconv.FormatFloat(value, 'f', -1, 64)
+			if i >= r.scrapes-3 {
+				held = values[i]
+			}
+		case i < r.scrapes:
+			values[i] = "stale"
+		default:
+			values[i] = held
+		}
+	}
+	return strings.Join(values, " ")
 }

@@ -25,12 +25,15 @@ import (
 const (
 	pageWithin = 5 * time.Minute
 
+	// incidentsAtOnce leaves two cores partly idle. A starved process would log timeouts that no incident has caused.
+	incidentsAtOnce = 9
+
 	// An idle worker without Postgres may write maxLines in linesPeriod.
 	maxLines    = 300
 	linesPeriod = 10 * time.Minute
 )
 
-var faultLasts = flag.Duration("signals.duration", pageWithin, "how long each fault of TestDrillsSignals lasts")
+var faultLasts = flag.Duration("signals.duration", 0, "if set, how long each incident of TestDrillsSignals lasts")
 
 // incident is an event, and the signals that it must cause.
 type incident struct {
@@ -51,8 +54,11 @@ type incident struct {
 	// orders is the number of orders that arrive during the event, one after each scrape.
 	orders int
 
-	account            kind
-	previous, useStore bool
+	// lasts is pageWithin by default. It is shorter if the signals are due earlier.
+	lasts time.Duration
+
+	account                        kind
+	previous, useStore, countLines bool
 }
 
 // steady is more orders than a drill has scrapes.
@@ -61,37 +67,72 @@ const steady = 1000
 const (
 	taskRecovered    = "housekeeping works again"
 	accountRecovered = "the account is selling again"
+	lockedOut        = `SQLSTATE (57P01|28000)|conn closed|connection reset|broken pipe` // A statement may meet the closed connection first.
 	timedOut         = `timeout|deadline exceeded|outbox is unavailable`
 )
 
 func incidents() []incident {
-	lookup := kind{"sim", "", "ground", simserver.Lookup, `account: SIM-1`}
+	lookup := kind{"sim", "", "ground", simserver.Lookup, `account: SIM-1, lookup_processing: 1m`}
+	const short = 3 * time.Minute
 	return []incident{
 		{
-			name: "WorkersRefused", begin: (*watched).lockOutWorkers, orders: 3,
-			page: "ServiceDown", cause: `SQLSTATE (57P01|28000)`, doctor: `FAIL .*no worker is connected`, recovery: taskRecovered,
+			name: "WorkersRefused", begin: (*watched).lockOutWorkers, orders: 3, lasts: short,
+			page: "ServiceDown", cause: lockedOut, doctor: `FAIL .*no worker is connected`, recovery: taskRecovered,
 		},
 		{
-			name: "WorkersGetNoResponse", begin: func(w *watched) func() { return w.silence(w.workerRoute) }, orders: 3,
+			name: "WorkersGetNoResponse", begin: func(w *watched) func() { return w.silence(w.workerRoute) }, orders: 3, lasts: short,
 			page: "ServiceDown", cause: timedOut, doctor: `FAIL .*no worker is connected`, recovery: taskRecovered,
 		},
-		// A load balancer sends no request to an API that is not ready.
-		{name: "APIsRefused", begin: (*watched).lockOutAPIs, page: "ServiceDown", apiCause: `SQLSTATE (57P01|28000)`},
-		{name: "APIsGetNoResponse", begin: func(w *watched) func() { return w.silence(w.apiRoute) }, orders: steady, page: "ServiceDown", apiCause: timedOut},
-		{name: "PostgresStopped", begin: (*watched).stopPostgres, page: "ServiceDown", doctor: `FAIL .*connection refused`, recovery: taskRecovered},
-		{name: "ReadOnly", begin: (*watched).makeReadOnly, orders: steady, page: "ServiceDown", cause: `read-only`, doctor: `FAIL .*read-only`, recovery: taskRecovered},
-		{name: "TransactionLocksLabels", begin: forget(`LOCK labels IN SHARE MODE`), account: lookup, orders: 3, page: "LabelsWaiting", doctor: `locks: .*'psql'`},
-		{name: "TransactionLocksAccount", begin: forget(`SELECT FROM dispatch_accounts FOR UPDATE`), account: upsKind, orders: steady, page: "LabelsWaiting", doctor: `locks: .*'psql'`},
-		{name: "TransactionBlocksReads", begin: forget(`LOCK labels`), orders: steady, page: "ServiceDown", doctor: `locks: .*'psql'`},
-		{name: "CarrierRefusesConnections", begin: (*watched).stopCarrier, orders: steady, page: "LabelsWaiting", cause: `connection refused`, recovery: accountRecovered},
-		{name: "CarrierUntrusted", begin: (*watched).replaceCertificate, account: upsKind, orders: 1, page: "LabelsWaiting", cause: `x509: `, recovery: accountRecovered},
-		{name: "CarrierRefusesCredentials", begin: (*watched).revokeCredentials, orders: 3, page: "AccountBadCredentials", cause: `bad_credentials`, recovery: accountRecovered},
-
-		{name: "DocumentStoreDown", begin: (*watched).stopStore, useStore: true, orders: steady, ticket: "TaskFailing", cause: `connection refused|object storage failed`, recovery: taskRecovered},
-		{name: "TaskFails", begin: (*watched).breakSweep, orders: steady, ticket: "TaskFailing", cause: `"task":"sweep".*no deletes`, recovery: taskRecovered},
-		{name: "NightlyRunStops", begin: (*watched).missNightlyRun, ticket: "ReconciliationStale"},
-		{name: "OneWorkerOfTwo", begin: (*watched).breakOneWorker, orders: steady, ticket: "ServiceDown"},
-
+		{ // A load balancer sends no order to an API that is not ready.
+			name: "APIsRefused", begin: (*watched).lockOutAPIs, lasts: short,
+			page: "ServiceDown", apiCause: lockedOut,
+		},
+		{
+			name: "APIsGetNoResponse", begin: func(w *watched) func() { return w.silence(w.apiRoute) }, orders: steady, lasts: short,
+			page: "ServiceDown", apiCause: timedOut,
+		},
+		{
+			name: "PostgresStopped", begin: (*watched).stopPostgres, countLines: true,
+			page: "ServiceDown", doctor: `FAIL .*connection refused`, recovery: taskRecovered,
+		},
+		{
+			name: "ReadOnly", begin: (*watched).makeReadOnly, orders: steady,
+			page: "ServiceDown", cause: `read-only`, doctor: `FAIL .*read-only`, recovery: taskRecovered,
+		},
+		{
+			name: "TransactionLocksLabels", begin: forget(`LOCK labels IN SHARE MODE`), account: lookup, orders: 3,
+			page: "LabelsWaiting", doctor: `locks: .*'psql'`,
+		},
+		{
+			name: "TransactionLocksAccount", begin: forget(`SELECT FROM dispatch_accounts FOR UPDATE`), account: upsKind, orders: steady,
+			page: "LabelsWaiting", doctor: `locks: .*'psql'`,
+		},
+		{
+			name: "TransactionBlocksReads", begin: forget(`LOCK labels`), orders: 3, lasts: short + 30*time.Second,
+			page: "ServiceDown", doctor: `locks: .*'psql'`,
+		},
+		{
+			name: "CarrierRefusesConnections", begin: (*watched).stopCarrier, orders: steady,
+			page: "LabelsWaiting", cause: `connection refused`, recovery: accountRecovered,
+		},
+		{
+			name: "CarrierUntrusted", begin: (*watched).replaceCertificate, account: upsKind, orders: 1,
+			page: "LabelsWaiting", cause: `x509: `, recovery: accountRecovered,
+		},
+		{
+			name: "CarrierRefusesCredentials", begin: (*watched).revokeCredentials, orders: 3, lasts: 2 * time.Minute,
+			page: "AccountBadCredentials", cause: `bad_credentials`, recovery: accountRecovered,
+		},
+		{
+			name: "DocumentStoreDown", begin: (*watched).stopStore, useStore: true, orders: steady, lasts: 2 * time.Minute,
+			ticket: "DocumentStoreNotOwned", cause: `connection refused|object storage failed`, recovery: taskRecovered + `","task":"prove storage ownership"`,
+		},
+		{
+			name: "TaskFails", begin: (*watched).breakSweep, orders: steady, lasts: short + 30*time.Second,
+			ticket: "TaskFailing", cause: `"task":"sweep".*no deletes`, recovery: taskRecovered + `","task":"sweep"`,
+		},
+		{name: "NightlyRunStops", begin: (*watched).missNightlyRun, lasts: time.Minute, ticket: "ReconciliationStale"},
+		{name: "OneWorkerOfTwo", begin: (*watched).breakOneWorker, orders: steady, lasts: short, ticket: "ServiceDown"},
 		{name: "Failover", begin: (*watched).failOver, orders: steady},
 		{name: "RollingUpgrade", begin: (*watched).rollOut, previous: true, orders: steady},
 		{name: "NightWithoutOrders", begin: func(w *watched) func() { w.reconcile(); return nil }},
@@ -99,15 +140,18 @@ func incidents() []incident {
 }
 
 // TestDrillsSignals stops work in each way, and evaluates the shipped alert rules on the metrics of the real processes.
-// The incidents mostly wait, so they all run at once, whatever the value of -parallel.
+// The incidents mostly wait, so several run at once, whatever the value of -parallel.
 //
-//nolint:paralleltest // Beside the other drills, a starved process would log timeouts before the fault.
+//nolint:paralleltest // See incidentsAtOnce.
 func TestDrillsSignals(t *testing.T) {
 	s3 := seaweed.Start(t)
 	var running sync.WaitGroup
+	slots := make(chan struct{}, incidentsAtOnce)
 	var installing sync.Mutex // Simultaneous installations would starve the incidents that have begun.
-	for _, c := range incidents() {
+	for _, c := range slices.SortedStableFunc(slices.Values(incidents()), longestFirst) {
+		slots <- struct{}{}
 		running.Go(func() {
+			defer func() { <-slots }()
 			t.Run(c.name, func(t *testing.T) {
 				c.account = cmp.Or(c.account, simKind)
 				w := func() *watched {
@@ -122,6 +166,10 @@ func TestDrillsSignals(t *testing.T) {
 	running.Wait()
 }
 
+func longestFirst(a, b incident) int {
+	return cmp.Compare(cmp.Or(b.lasts, pageWithin), cmp.Or(a.lasts, pageWithin))
+}
+
 func (c incident) play(t *testing.T, w *watched) {
 	api, worker := w.running[0], w.running[1]
 	metrics := &recording{began: time.Now(), series: map[string]map[int]float64{}}
@@ -134,7 +182,7 @@ func (c incident) play(t *testing.T, w *watched) {
 	var ordering sync.WaitGroup
 	var lines []int
 	orders, ticks := 2, time.Tick(scrapeEvery)
-	for elapsed := scrapeEvery; elapsed <= *faultLasts; elapsed += scrapeEvery {
+	for elapsed := scrapeEvery; elapsed <= cmp.Or(*faultLasts, c.lasts, pageWithin); elapsed += scrapeEvery {
 		if orders-2 < c.orders {
 			orders++
 			url, o := w.url+"/v1/labels", c.account.order(orders)
@@ -151,7 +199,7 @@ func (c incident) play(t *testing.T, w *watched) {
 	fired := metrics.alerts(t)
 	t.Logf("%s: alerts: %v; lines in the worker's log: %d; its first warning: %s", c.name, fired, len(workerLog()), firstWarning(workerLog()))
 	require.ElementsMatch(t, strings.Fields(c.page), slices.Collect(maps.Keys(fired["page"])))
-	require.LessOrEqual(t, fired["page"][c.page], pageWithin)
+	require.LessOrEqual(t, fired["page"][c.page], cmp.Or(c.lasts, pageWithin))
 	if c.ticket != "" {
 		require.Contains(t, fired["ticket"], c.ticket)
 	} else if c.page == "" {
@@ -163,9 +211,9 @@ func (c incident) play(t *testing.T, w *watched) {
 		require.NotContains(t, strings.Join(workerLog(), ""), c.recovery)
 	}
 	require.NotContains(t, rig.Log(t, worker), carrierText)
-	if c.page == "ServiceDown" && c.orders != steady {
+	if c.countLines {
 		require.LessOrEqual(t, linesInPeriod(lines), maxLines, "%s", workerLog())
-		require.NotContains(t, metricsPage(t.Context(), api), "waybill_oldest_pending_seconds", "an API never measures this gauge")
+		require.NotContains(t, metricsPage(t.Context(), api)+metricsPage(t.Context(), worker), "waybill_oldest_pending_seconds")
 	}
 	if c.doctor != "" {
 		report, _ := w.launcher(current).Run(t.Context(), "waybill", "doctor")

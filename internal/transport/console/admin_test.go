@@ -31,11 +31,11 @@ func (v *visitor) secret(r response) string {
 	return value
 }
 
-func (f *fixture) addWorker(networks string) {
+func (f *fixture) addWorker() {
 	f.t.Helper()
 	f.exec(`
 		INSERT INTO processes (process_id, program, version, host, accounts, defaults, document_store, webhook_networks, release)
-		VALUES (gen_random_uuid(), 'worker', '', '', '{}', '', '', $1::text::inet[], '0.7.0')`, networks)
+		VALUES (gen_random_uuid(), 'worker', '', '', '{}', '', '', '{}', '0.7.0')`)
 }
 
 func TestCreateAndRevokeKey(t *testing.T) {
@@ -143,14 +143,14 @@ func TestEndpointOnAPrivateNetwork(t *testing.T) {
 	}
 	const remedy = "Add 127.0.0.1/32 to the workers' WAYBILL_WEBHOOK_NETWORKS"
 
-	v.addWorker("{}")
+	v.addWorker()
 	require.Contains(t, create("refused").requireStatus(t, http.StatusBadRequest).text(), remedy)
 	require.Equal(t, "0", v.value(`SELECT count(*) FROM webhook_endpoints`))
 
 	v.exec(`UPDATE processes SET webhook_networks = '{127.0.0.0/8}'`)
 	require.NotContains(t, create("allowed").requireStatus(t, http.StatusOK).text(), remedy)
 
-	v.addWorker("{}") // The two workers now disagree.
+	v.addWorker() // The two workers now disagree.
 	require.Regexp(t, "Deliveries may fail.*"+remedy, create("warned").requireStatus(t, http.StatusOK).text())
 }
 

@@ -19,7 +19,7 @@ func TestChecklistFollowsTheInstallation(t *testing.T) {
 	v.does("/accounts/sim", "action", "pause", "why", "Not yet")
 	v.sees("/", "Configure an account To do")
 
-	v.addWorker("{}")
+	v.addWorker()
 	key, err := v.Keys.Create(t.Context(), "shop", caller.Scopes{caller.LabelsWrite})
 	require.NoError(t, err)
 	v.sees("/", "Start a worker Done", "can order Done")

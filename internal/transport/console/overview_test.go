@@ -30,7 +30,7 @@ func TestOverviewSuitsTheRole(t *testing.T) {
 // connectWorker records a worker whose heartbeat does not expire during the test.
 func (f *fixture) connectWorker() {
 	f.t.Helper()
-	f.addWorker("{}")
+	f.addWorker()
 	f.exec(`UPDATE processes SET seen_at = now() + interval '1 hour'`)
 }
 
