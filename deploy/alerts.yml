@@ -24,17 +24,20 @@ groups:
         # The queue's median finds an account whose orders are younger than another account's wave.
         # The "absent" covers old orders that wait for no account, as when all workers are outdated.
         # An account that was paused for OrdersRejected gets half an hour to be fixed.
-        # After an outage that has paged under another name, the backlog gets ten minutes to clear.
+        # After an outage that has paged under another name, sales get two minutes to resume, and the backlog gets ten to clear.
+        # A recovery from lost commits can delay the first sale too.
         expr: >-
-          max(waybill_oldest_pending_seconds) > 150
+          max(waybill_oldest_pending_seconds) > 120
           and on () (
-            (waybill_account_oldest_pending_seconds > 150 or quantile_over_time(0.5, waybill_account_waiting[3m]) > 0)
-              unless on (carrier) rate(waybill_intents_ended_total{state="purchased"}[3m]) > 0
+            (waybill_account_oldest_pending_seconds > 120 or quantile_over_time(0.5, waybill_account_waiting[3m]) > 0)
+              unless on (carrier) rate(waybill_intents_ended_total{state="purchased"}[2m30s]) > 0
               unless on (carrier) ALERTS{alertname=~"AccountOutOfFunds|AccountBadCredentials|AccountSpendLimit"}
               unless on (carrier) max_over_time(ALERTS{alertname="OrdersRejected"}[30m])
             or max(waybill_oldest_pending_seconds) > 600 and absent(max_over_time(waybill_account_waiting[3m]) > 0)
+              unless on () max_over_time(ALERTS{alertname=~"RequestsRefused|ServiceDown", severity="page", alertstate="firing"}[10m])
           )
-          unless on () max_over_time(ALERTS{alertname=~"CommitsLost|RequestsRefused|ServiceDown", severity="page", alertstate="firing"}[10m])
+          unless on () max_over_time(ALERTS{alertname=~"RequestsRefused|ServiceDown", severity="page", alertstate="firing"}[2m])
+          unless on () max_over_time(ALERTS{alertname="CommitsLost", alertstate="firing"}[10m])
         for: 1m
         labels: {severity: page}
         annotations:
@@ -377,7 +380,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           runbook_url: docs/operators/runbook.md#processes
-          summary: "Many attempts were taken over from dead workers. Check for crashes and out-of-memory kills."
+          summary: "Many attempts ended without storing a result. Check for crashed workers, out-of-memory kills and a blocked database."
   - name: reconciliation
     rules:
       - alert: ReconciliationStale

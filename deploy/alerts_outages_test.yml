@@ -205,3 +205,14 @@ tests:
       - eval_time: 59m
         expr: *pages
         exp_samples: []
+  - name: a carrier fails just after the workers have come back
+    interval: 1m
+    input_series:
+      - {series: 'up{job="api"}', values: 1x60}
+      - {series: 'up{job="worker"}', values: 0x9 1x50}
+      - {series: 'waybill_oldest_pending_seconds', values: _x10 0+60x50}
+      - {series: 'waybill_account_oldest_pending_seconds{carrier="ups"}', values: _x10 0+60x50}
+    promql_expr_test:
+      - eval_time: 15m
+        expr: *pages
+        exp_samples: [{labels: '{alertname="ServiceDown"}', value: 1}, {labels: '{alertname="LabelsWaiting"}', value: 1}]

@@ -42,6 +42,7 @@ import (
 	"waybill/internal/operations/lineage"
 	"waybill/internal/platform/connlimit"
 	"waybill/internal/platform/groupcommit"
+	"waybill/internal/platform/monitor"
 	"waybill/internal/platform/notify"
 	"waybill/outbox/internal/accept"
 	"waybill/outbox/internal/accountstate"
@@ -203,6 +204,7 @@ func New(ctx context.Context, db *pgxpool.Pool, cfg Config) (*Outbox, error) {
 		scans:   &admission.ConnLimiter{Pool: conns, Class: connlimit.Slow},
 		changes: &admission.ConnLimiter{Pool: conns, Class: connlimit.Short},
 	}
+	o.txn.Log = monitor.NewLog(cfg.Logger, "orders cannot be updated, because Postgres is unreachable, slow or locked; run waybill doctor", "orders can be updated again")
 	o.Reader = query.NewReader(db, o.scans)
 	store, _ := cfg.Objects.(lineage.Store)
 	o.lineage = &lineage.Monitor{InTx: o.txn.InPlainTx, Witness: o.txn.Witness, Store: store, Declared: cfg.SynchronousStorage}

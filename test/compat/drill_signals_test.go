@@ -101,7 +101,7 @@ func incidents() []incident {
 		},
 		{
 			name: "TransactionLocksLabels", begin: forget(`LOCK labels IN SHARE MODE`), account: lookup, orders: 3,
-			page: "LabelsWaiting", doctor: `locks: .*'psql'`,
+			page: "LabelsWaiting", cause: `locked|` + timedOut, recovery: `orders can be updated again","task":"complete"`, doctor: `locks: .*'psql'`,
 		},
 		{
 			name: "TransactionLocksAccount", begin: forget(`SELECT FROM dispatch_accounts FOR UPDATE`), account: upsKind, orders: steady,

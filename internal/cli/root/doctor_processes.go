@@ -35,6 +35,7 @@ func (c doctorCommand) checkProcesses(ctx context.Context, p *command.Process, r
 		checkFile(ctx, r, pool, carriers, running)
 	}
 	checkRemoved(ctx, r, pool)
+	checkSelling(ctx, r, pool)
 }
 
 // reportProcesses fails if all workers are outdated. Differences only cause warnings, because processes
@@ -113,6 +114,19 @@ func checkFile(ctx context.Context, r *report, pool *pgxpool.Pool, carriers *cat
 	}
 	if r.total == before {
 		r.check(name, nil, "")
+	}
+}
+
+// checkSelling reports what the workers have found, because a carrier can accept the credentials and still fail every purchase.
+func checkSelling(ctx context.Context, r *report, pool *pgxpool.Pool) {
+	accounts, _ := outbox.Accounts{DB: pool}.List(ctx) // checkRemoved reports a role that cannot read the accounts.
+	for _, a := range accounts {
+		const remedy = `Run "waybill accounts list", and search the workers' logs for "the account is not selling".`
+		if a.State != outbox.AccountActive {
+			r.warn("account "+a.Carrier, "it is not selling, because its state is "+string(a.State), remedy)
+		} else if a.Down {
+			r.warn("account "+a.Carrier, "it is not selling, because its purchases fail or time out", remedy)
+		}
 	}
 }
 

@@ -34,6 +34,17 @@ func TestDoctorFailsOnlyIfOrdersWaitWithoutAWorker(t *testing.T) {
 	require.NotContains(t, doctorReport(t, d.url), "waiting orders")
 }
 
+func TestDoctorWarnsOfAccountsThatAreNotSelling(t *testing.T) {
+	t.Parallel()
+	d := newRestrictedRoles(t)
+	testdb.Exec(t, d.owner, `
+		INSERT INTO carrier_accounts (carrier, throttled_until) VALUES ('dhl', NULL), ('ups', NULL), ('usps', now() + interval '1 hour');
+		INSERT INTO dispatch_accounts (carrier, down) VALUES ('ups', true)`)
+	report := doctorReport(t, testdb.As(d.url, d.names["api"]))
+	require.Regexp(t, `warn  account ups: .* purchases fail.*\n.*\nwarn  account usps: .* throttled`, report)
+	require.NotContains(t, report, "account dhl")
+}
+
 func TestDoctorNamesAForgottenTransaction(t *testing.T) {
 	t.Parallel()
 	d := newRestrictedRoles(t)

@@ -28,6 +28,9 @@ func NewLog(logger *zap.Logger, failed, recovered string) *Log {
 // Report takes the result of one attempt. A nil error means that the work has succeeded.
 func (l *Log) Report(err error, fields ...zap.Field) { l.report("", err, fields...) }
 
+// ReportTask is [Log.Report] for one of several tasks.
+func (l *Log) ReportTask(task string, err error) { l.report(task, err, zap.String("task", task)) }
+
 func (l *Log) report(task string, err error, fields ...zap.Field) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

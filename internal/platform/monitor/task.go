@@ -9,7 +9,6 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
-	"go.uber.org/zap"
 
 	"waybill/internal/platform/loop"
 )
@@ -83,14 +82,14 @@ func (t *task) record(pause time.Duration, err error) {
 	default:
 		t.successDue.Store(&next)
 	}
-	t.Log.report(t.name, err, zap.String("task", t.name))
+	t.Log.ReportTask(t.name, err)
 }
 
 // watch logs a task that hangs, because such a task returns no error.
 func (t *task) watch(ctx context.Context) {
 	for loop.Sleep(ctx, remindEvery) == nil {
 		if now().Sub(*t.resultDue.Load()) > remindEvery {
-			t.Log.report(t.name, errStalled, zap.String("task", t.name))
+			t.Log.ReportTask(t.name, errStalled)
 		}
 	}
 }

@@ -12,8 +12,9 @@ import (
 	"waybill/reconcile/store"
 )
 
-// maxWait is how long an order may be pending on an active account before it needs attention.
-const maxWait = 5 * time.Minute
+// maxWait is how long an order may be pending on an active account before it needs attention. The alert LabelsWaiting
+// pages no earlier.
+const maxWait = 3 * time.Minute
 
 // account is a row of the overview's table of carrier accounts.
 type account struct {

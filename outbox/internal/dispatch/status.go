@@ -48,9 +48,9 @@ func (l *statusLog) observe(r Report, v policy.Verdict, now time.Time) {
 	defer l.mu.Unlock()
 	switch f := &l.failures; {
 	case v == policy.Sold:
-		*f = failureRun{}
+		*f = failureRun{code: f.code, transportError: f.transportError} // The account may count as down for another round.
 	case v >= policy.Failed || r.Result.AccountFault != "":
-		if now.Sub(f.last) > failureLasts {
+		if f.first.IsZero() {
 			f.first = now
 		}
 		f.last, f.code, f.transportError = now, r.Result.Code, r.Result.TransportError

@@ -33,6 +33,9 @@ func TestStatusLogReportsChanges(t *testing.T) {
 		"NoOrderFollowsTheFailures": {func(n int, _ *state) policy.Verdict {
 			return map[bool]policy.Verdict{true: policy.Failed}[n < 10]
 		}, []string{down}},
+		"CallsFailMinutesApart": {func(n int, _ *state) policy.Verdict {
+			return map[bool]policy.Verdict{true: policy.Lost}[n%400 == 0]
+		}, []string{down}},
 		"AnotherWorkerSells": {func(n int, s *state) policy.Verdict {
 			s.Observe(policy.Sold, 1, s.now)
 			return map[bool]policy.Verdict{true: policy.Failed}[n < 30 && n%3 == 0]

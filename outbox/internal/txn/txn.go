@@ -21,6 +21,7 @@ import (
 	"waybill/internal/platform/bykey"
 	"waybill/internal/platform/durable"
 	"waybill/internal/platform/fault"
+	"waybill/internal/platform/monitor"
 	"waybill/internal/platform/notify"
 )
 
@@ -36,6 +37,9 @@ type Runner struct {
 
 	// Jobs, if set, tells workers of the jobs that a transaction has inserted. See [Wake].
 	Jobs *notify.Sender
+
+	// Log, if set, reports the group commits for which the database is unavailable. Their callers only retry.
+	Log *monitor.Log
 
 	// long is true if transactions may take ScanTimeout.
 	long bool
@@ -97,7 +101,11 @@ type Func = func(context.Context, pgx.Tx) error
 // the error wraps [ErrUnavailable]. Any other error rolls the transaction back and is returned at once.
 // The event names the transaction's fault points.
 func (r Runner) InTx(ctx context.Context, event string, fn Func) error {
-	return r.retry(ctx, func() error { return r.tryTx(ctx, event, fn) })
+	err := r.retry(ctx, func() error { return r.tryTx(ctx, event, fn) })
+	if r.Log != nil && r.byKey && (err == nil || errors.Is(err, ErrUnavailable)) {
+		r.Log.ReportTask(event, err)
+	}
+	return err
 }
 
 // InPlainTx is InTx for a transaction outside the purchase protocol, which has no named fault points.
