@@ -17,7 +17,6 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -65,7 +64,7 @@ func newWatched(t *testing.T, c incident, s3 *seaweed.Server) *watched {
 	}
 	tree := current
 	if c.previous {
-		tree = os.Getenv("PREVIOUS_RELEASE")
+		tree = previousTree(t)
 	}
 	carriers := strings.ReplaceAll(testfile.Read(t, w.sim.carriersFile), w.sim.url, w.carrier.server.URL)
 	w.stack = newStackOn(t, w.cluster.URL("postgres"), tree, testfile.Temp(t, "carriers.yaml", carriers), env...)
