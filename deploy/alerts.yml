@@ -39,6 +39,8 @@ groups:
           unless on () max_over_time(ALERTS{alertname=~"RequestsRefused|ServiceDown", severity="page", alertstate="firing"}[2m])
           unless on () max_over_time(ALERTS{alertname="CommitsLost", alertstate="firing"}[10m])
         for: 1m
+        # A trial purchase can leave no order pending for a minute, although the outage goes on.
+        keep_firing_for: 3m
         labels: {severity: page}
         annotations:
           runbook_url: docs/operators/runbook.md#labelswaiting

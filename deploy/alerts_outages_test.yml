@@ -216,3 +216,17 @@ tests:
       - eval_time: 15m
         expr: *pages
         exp_samples: [{labels: '{alertname="ServiceDown"}', value: 1}, {labels: '{alertname="LabelsWaiting"}', value: 1}]
+  - name: the only waiting order is in doubt for a minute
+    interval: 1m
+    input_series:
+      - {series: 'up{job="api"}', values: 1x60}
+      - {series: 'up{job="worker"}', values: 1x60}
+      - {series: 'waybill_oldest_pending_seconds', values: 0+60x5 0 420+60x3 0x50}
+      - {series: 'waybill_account_oldest_pending_seconds{carrier="ups"}', values: 0+60x5 0 420+60x3 0x50}
+    promql_expr_test:
+      - eval_time: 6m
+        expr: &paging count by (alertname) (ALERTS{severity="page", alertstate="firing"})
+        exp_samples: [{labels: '{alertname="LabelsWaiting"}', value: 1}]
+      - eval_time: 16m
+        expr: *paging
+        exp_samples: []
