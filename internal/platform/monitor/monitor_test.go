@@ -10,6 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/google/uuid"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/stretchr/testify/require"
@@ -154,13 +155,15 @@ func TestThrottleDropsOnlyRepeatedErrors(t *testing.T) {
 		core, logs := observer.New(zap.InfoLevel)
 		logger := Throttle(zap.New(core))
 		for range 120 {
+			logger.Info("info", zap.Error(syscall.EIO))
+			logger.Info("retry", zap.String("error", "claiming "+uuid.NewString()+": timeout"))
+			logger.Info("progress")
 			logger.With(zap.String("queue", "a")).Error("text", zap.String("err", "refused"))
 			logger.Warn("error", zap.Error(syscall.EIO))
 			logger.Warn("no cause")
-			logger.Info("info", zap.Error(syscall.EIO))
 			advance(time.Second)
 		}
-		for message, want := range map[string]int{"text": 2, "error": 2, "no cause": 120, "info": 120} {
+		for message, want := range map[string]int{"text": 2, "error": 2, "no cause": 120, "info": 2, "retry": 2, "progress": 120} {
 			require.Equal(t, want, logs.FilterMessage(message).Len(), message)
 		}
 	})

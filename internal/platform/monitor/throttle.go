@@ -18,8 +18,8 @@ const (
 	maxCauses = 20
 )
 
-// varying matches port numbers, and the minutes and seconds of a time. They differ between repeats of one error.
-var varying = regexp.MustCompile(`:\d+`)
+// varying matches ids, port numbers, and the minutes and seconds of a time. They differ between repeats of one error.
+var varying = regexp.MustCompile(`[0-9a-f-]{36}|:\d+`)
 
 // recentCauses holds the causes that have been logged in the last minute.
 type recentCauses struct {
@@ -55,26 +55,26 @@ func rootCause(err error) string {
 	return rootCause(inner)
 }
 
-// Throttle returns a logger that writes warnings and errors with the same cause once a minute. It is for code that cannot
-// tell a [Log] of its successes, such as a library.
+// Throttle returns a logger that writes entries with the same error once a minute. It is for code that cannot tell a [Log] of
+// its successes, such as a library. An info entry never hides a warning.
 func Throttle(logger *zap.Logger) *zap.Logger {
-	return logger.WithOptions(zap.WrapCore(func(core zapcore.Core) zapcore.Core { return throttled{core, new(recentCauses)} }))
+	return logger.WithOptions(zap.WrapCore(func(core zapcore.Core) zapcore.Core { return throttled{core, new(recentCauses), new(recentCauses)} }))
 }
 
 type throttled struct {
 	zapcore.Core
 
-	recent *recentCauses
+	infos, warnings *recentCauses
 }
 
 // With implements [zapcore.Core].
 func (t throttled) With(fields []zap.Field) zapcore.Core {
-	return throttled{t.Core.With(fields), t.recent}
+	return throttled{t.Core.With(fields), t.infos, t.warnings}
 }
 
 // Check implements [zapcore.Core].
 func (t throttled) Check(entry zapcore.Entry, checked *zapcore.CheckedEntry) *zapcore.CheckedEntry {
-	if entry.Level < zap.WarnLevel || !t.Enabled(entry.Level) {
+	if entry.Level < zap.InfoLevel || !t.Enabled(entry.Level) {
 		return t.Core.Check(entry, checked)
 	}
 	return checked.AddCore(entry, t)
@@ -82,12 +82,16 @@ func (t throttled) Check(entry zapcore.Entry, checked *zapcore.CheckedEntry) *za
 
 // Write implements [zapcore.Core]. River has two names for the field with the error, and often passes only its text.
 func (t throttled) Write(entry zapcore.Entry, fields []zap.Field) error {
+	recent := t.warnings
+	if entry.Level == zap.InfoLevel {
+		recent = t.infos
+	}
 	for _, field := range fields {
 		cause := field.String
 		if err, ok := field.Interface.(error); ok {
 			cause = rootCause(err)
 		}
-		if (field.Key == "error" || field.Key == "err") && !t.recent.add(cause) {
+		if (field.Key == "error" || field.Key == "err") && !recent.add(cause) {
 			return nil
 		}
 	}

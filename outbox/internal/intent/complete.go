@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/cenkalti/backoff/v4"
@@ -76,7 +77,11 @@ func (s *Store) TryComplete(ctx context.Context, r Result) (Completion, error) {
 
 // CompleteBatch is the transaction of [Store.Complete].
 func (s *Store) CompleteBatch(ctx context.Context, results []Result) (completions []Completion, err error) {
-	err = s.cfg.Txn.ForBatches().InTx(ctx, "complete", func(ctx context.Context, tx pgx.Tx) (err error) {
+	runner := s.cfg.Txn.ForBatches()
+	if !slices.ContainsFunc(results, func(r Result) bool { return r.Conclusion.Label != nil }) {
+		runner.Log = nil // This batch can succeed while labels cannot be stored, so it must not be logged as a recovery.
+	}
+	err = runner.InTx(ctx, "complete", func(ctx context.Context, tx pgx.Tx) (err error) {
 		completions, err = s.CompleteIn(ctx, tx, results)
 		return err
 	})
