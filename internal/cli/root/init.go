@@ -101,6 +101,7 @@ func (c *initCommand) install(p *command.Process) error {
 	if err := c.prepareFolder(p.Stdout); err != nil {
 		return err
 	}
+	defer c.warnOfPrivateFiles(p.Stdout)
 	database := service.Database{DatabaseURL: c.DatabaseURL}
 	fmt.Fprintf(p.Stdout, "Using %s.\n", database.Describe())
 	if err := migrations.Migrate(p.Ctx, c.DatabaseURL); err != nil {

@@ -25,6 +25,7 @@ const (
 	reconcileFile = "reconcile.yaml"
 	keyFile       = "admin.key"
 	invoicesDir   = "invoices"
+	ignoreFile    = ".gitignore"
 )
 
 // privateFiles are the .gitignore patterns for the secrets and the business data that the manual puts in the folder.
@@ -152,17 +153,17 @@ func (c *initCommand) prepareFolder(out io.Writer) error {
 	if err := c.makeFolders(); err != nil {
 		return err
 	}
-	const name = ".gitignore"
-	path := filepath.Join(c.Dir, name)
-	existing, err := os.ReadFile(filepath.Clean(path))
-	if errors.Is(err, fs.ErrNotExist) {
-		return c.writeFiles(out, map[string]string{name: "# Waybill's secrets and business data.\n" + strings.Join(privateFiles, "\n") + "\n"})
-	}
+	return c.writeFiles(out, map[string]string{ignoreFile: "# Waybill's secrets and business data.\n" + strings.Join(privateFiles, "\n") + "\n"})
+}
+
+// warnOfPrivateFiles names the patterns that an existing .gitignore lacks. It comes last, so that the reader sees it.
+func (c *initCommand) warnOfPrivateFiles(out io.Writer) {
+	path := filepath.Join(c.Dir, ignoreFile)
+	existing, _ := os.ReadFile(filepath.Clean(path)) // An unreadable file lacks every pattern.
 	listed := func(pattern string) bool { return slices.Contains(strings.Fields(string(existing)), pattern) }
 	if missing := slices.DeleteFunc(slices.Clone(privateFiles), listed); len(missing) > 0 {
-		fmt.Fprintf(out, "warning: %s was kept. Check that it excludes these private files: %s\n", path, strings.Join(missing, " "))
+		fmt.Fprintf(out, "\nwarning: Git may commit your secrets, because %s was kept. Add these patterns to it: %s\n", path, strings.Join(missing, " "))
 	}
-	return nil
 }
 
 // writeFiles creates the files that are missing, and replaces those named in replace.
@@ -198,6 +199,7 @@ func (c *initCommand) writeStarter(out io.Writer) error {
 	if err := c.prepareFolder(out); err != nil {
 		return err
 	}
+	defer c.warnOfPrivateFiles(out)
 	if err := c.writeFiles(out, c.starterFiles()); err != nil {
 		return err
 	}

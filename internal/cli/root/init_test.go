@@ -275,7 +275,7 @@ func TestInitKeepsAnExistingGitignore(t *testing.T) {
 	t.Parallel()
 	path := filepath.Join(t.TempDir(), ".gitignore")
 	require.NoError(t, os.WriteFile(path, []byte("*.env\n"), 0o600))
-	require.Regexp(t, `warning: .*\.gitignore.*: \*\.key `, run(t, 0, "init", filepath.Dir(path)))
+	require.Regexp(t, `warning: .*\.gitignore.*: \*\.key .*\s*$`, run(t, 0, "init", filepath.Dir(path)))
 	kept, err := os.ReadFile(path)
 	require.NoError(t, err)
 	require.Equal(t, "*.env\n", string(kept))
