@@ -113,6 +113,9 @@ func probe(p *command.Process, carriers *catalog.Catalog, name string, limit tim
 type report struct {
 	out           io.Writer
 	total, failed int
+
+	// noDatabase is true once the connection has failed. Later checks then skip it, because each would wait for its own timeout.
+	noDatabase bool
 }
 
 func (r *report) check(name string, err error, remedy string) (passed bool) {

@@ -78,7 +78,7 @@ func (c doctorCommand) checkDatabase(p *command.Process, r *report) {
 	if errors.Is(err, dbconn.ErrNoConnection) {
 		remedy = "Free three connections, and run doctor again to see how many Waybill needs."
 	}
-	if !r.check("database", err, remedy) {
+	if r.noDatabase = !r.check("database", err, remedy); r.noDatabase {
 		return
 	}
 	defer pool.Close()

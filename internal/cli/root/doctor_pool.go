@@ -18,7 +18,7 @@ func (c doctorCommand) database() service.Database {
 // withDatabase runs a check that needs the current schema. It skips the check if the database is unusable,
 // which checkDatabase reports.
 func (c doctorCommand) withDatabase(p *command.Process, r *report, check func(context.Context, *command.Process, *report, *pgxpool.Pool)) {
-	if c.DatabaseURL == "" {
+	if c.DatabaseURL == "" || r.noDatabase {
 		return
 	}
 	ctx, cancel := context.WithTimeout(p.Ctx, c.Timeout)

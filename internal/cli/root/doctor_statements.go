@@ -83,7 +83,7 @@ func statementRemedy(ctx context.Context, pool *pgxpool.Pool, role databaseRole,
 		}
 		return `Run the grants that the check "privileges" lists. If it lists none, look for a trigger or a row-level security policy that Waybill did not create.`
 	case "25006": // read_only_sql_transaction
-		return "Point DATABASE_URL to the primary, and turn default_transaction_read_only off for the role and the database."
+		return "Point DATABASE_URL to the primary, and turn default_transaction_read_only off for the role, the database and the server."
 	case "55P03", "57014": // lock_not_available, query_canceled
 		return "The statement timed out, as an order would. Look in pg_stat_activity for a session that locks a whole table."
 	}

@@ -2,7 +2,10 @@ package root
 
 import (
 	"io"
+	"net"
 	"strings"
+	"sync"
+	"sync/atomic"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -60,4 +63,23 @@ func TestDoctorNamesAForgottenTransaction(t *testing.T) {
 	_, err = tx.Exec(t.Context(), `SELECT FROM dispatch_accounts FOR UPDATE`)
 	require.NoError(t, err)
 	require.Regexp(t, `warn  locks: session \d+ \(application 'psql'.*\) holds locks in dispatch_accounts\n`, doctorReport(t, url))
+}
+
+func TestDoctorConnectsOnceToADatabaseThatFails(t *testing.T) {
+	t.Parallel()
+	listener, err := new(net.ListenConfig).Listen(t.Context(), "tcp", "127.0.0.1:0")
+	require.NoError(t, err)
+	var attempts atomic.Int64
+	var accepting sync.WaitGroup
+	accepting.Go(func() {
+		for conn, err := listener.Accept(); err == nil; conn, err = listener.Accept() {
+			attempts.Add(1)
+			_ = conn.Close()
+		}
+	})
+	report := doctorReport(t, "postgres://waybill@"+listener.Addr().String()+"/waybill?sslmode=disable")
+	require.NoError(t, listener.Close())
+	accepting.Wait()
+	require.Contains(t, report, "FAIL  database")
+	require.EqualValues(t, 1, attempts.Load())
 }
