@@ -114,6 +114,10 @@ const (
 	VoidUnknown VoidState = "unknown"
 )
 
+// CodeNothingToRefund is the Code of a [Voided] result for an unused label that the carrier bills only if it is scanned.
+// The label must not be shipped, and no refund follows.
+const CodeNothingToRefund = "nothing_to_refund"
+
 // VoidResult is the answer of [Carrier.Void]. Its Code is the carrier's own, or ours. Its Message includes
 // the carrier's redacted reason if the request has a Shipment.
 type VoidResult struct {
