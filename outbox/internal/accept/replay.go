@@ -7,6 +7,7 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/contract/shippable"
 	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/intent"
 	"waybill/outbox/internal/machine"
@@ -124,12 +125,18 @@ func (s *status) answer(sub Submission) (Answer, error) {
 	case !sameCaller:
 		// A key can never lead to another caller's intent. If it does, that is counted and nothing is revealed.
 		return Answer{Kind: ParcelLabelled, mismatch: !s.byParcel}, nil
-	case !sameBody && s.byParcel:
+	case s.byParcel && (!sameBody || s.hasVoidLabel()):
 		return Answer{Kind: ParcelLabelled, IntentID: s.IntentID, OtherShipment: s.overlaps}, nil
 	case !sameBody:
 		return Answer{Kind: KeyReused, IntentID: s.IntentID, lateReuse: !s.keyPresent}, nil
 	}
 	return s.current()
+}
+
+// hasVoidLabel reports whether the label is void or being voided. A caller that then changes only its key wants a replacement,
+// and would ship the void label if it got the saved response.
+func (s *status) hasVoidLabel() bool {
+	return shippable.Status(s.Label.VoidState, false) != shippable.Active
 }
 
 // current returns the intent's result for the caller that ordered it.

@@ -83,6 +83,7 @@ func (s *status) columns() columns.List {
 		columns.Read("coalesce(i.end_reason, '')", &s.Reason),
 		columns.Read(query.HoldColumn, &s.hold),
 		columns.Read("CASE WHEN i.finished_at IS NULL THEN "+accountid.NameSQL("i.carrier")+" ELSE '' END", &s.account),
+		columns.Read("coalesce(l.void_state, '')", &s.Label.VoidState),
 		columns.Read("k.caller_id IS NOT NULL", &s.keyPresent),
 		columns.Read("coalesce(k.response_status, 0)", &s.savedStatus),
 		columns.Read("k.response_body", &s.savedBody))
@@ -91,22 +92,24 @@ func (s *status) columns() columns.List {
 var statusColumns = new(status).columns().SQL()
 
 // statusSQL selects, for each row of a numbered table t, the status of the intent i that meets a condition. LATERAL
-// with LIMIT 1 forces index lookups.
-func statusSQL(table, condition string) string {
+// with LIMIT 1 forces index lookups. The label is read only if it meets a second condition.
+func statusSQL(table, condition, needsLabel string) string {
 	return `
 		SELECT ` + statusColumns + ` FROM ` + table + `
 		CROSS JOIN LATERAL (SELECT * FROM label_intents AS i WHERE ` + condition + ` LIMIT 1) AS i
 		LEFT JOIN LATERAL (
 			SELECT * FROM idempotency_keys AS k WHERE k.caller_id = i.caller_id AND k.idem_key = i.idem_key LIMIT 1
 		) AS k ON true
-		-- The label is needed only to rebuild the response of a purged key.
-		LEFT JOIN LATERAL (SELECT * FROM labels AS l WHERE l.label_id = i.label_id AND k.caller_id IS NULL LIMIT 1) AS l ON true`
+		LEFT JOIN LATERAL (SELECT * FROM labels AS l WHERE l.label_id = i.label_id AND ` + needsLabel + ` LIMIT 1) AS l ON true`
 }
 
+// The label is needed to rebuild the response of a purged key, and to keep a void label from another key.
+const keyIsPurged = `k.caller_id IS NULL`
+
 var (
-	statusByKey       = statusSQL(`unnest($1::text[], $2::text[]) WITH ORDINALITY AS t (caller_id, idem_key, n)`, `i.caller_id = t.caller_id AND i.idem_key = t.idem_key`)
-	statusByReference = statusSQL(`unnest($1::text[], $2::bigint[]) AS t (reference, n)`, `i.reference = t.reference`)
-	statusByID        = statusSQL(`unnest($1::uuid[]) WITH ORDINALITY AS t (intent_id, n)`, `i.intent_id = t.intent_id`)
+	statusByKey       = statusSQL(`unnest($1::text[], $2::text[]) WITH ORDINALITY AS t (caller_id, idem_key, n)`, `i.caller_id = t.caller_id AND i.idem_key = t.idem_key`, keyIsPurged)
+	statusByReference = statusSQL(`unnest($1::text[], $2::bigint[]) AS t (reference, n)`, `i.reference = t.reference`, `true`)
+	statusByID        = statusSQL(`unnest($1::uuid[]) WITH ORDINALITY AS t (intent_id, n)`, `i.intent_id = t.intent_id`, keyIsPurged)
 )
 
 // scanStatuses stores each row at the position of its query.
