@@ -87,6 +87,9 @@ type Label struct {
 	// NeedsConfirmation is nil unless the console's waves leave the label out until a supervisor confirms it.
 	NeedsConfirmation *[]string `json:"needs_confirmation,omitzero"`
 
+	// HeldByOperator is true while an operator's hold is on the label. Leave the release of such a hold to an operator.
+	HeldByOperator bool `json:"held_by_operator,omitzero"`
+
 	// ChangedAt is set only in a list with ChangedFrom.
 	ChangedAt time.Time `json:"changed_at,omitzero"`
 }
@@ -216,7 +219,7 @@ type LabelFilter struct {
 	NewestFirst bool
 
 	// ChangedFrom selects the labels that were stored or changed since a time, in the order of their latest changes. To miss
-	// nothing, start the next list one minute before the latest ChangedAt.
+	// nothing, start the next list one minute before this one began, but no later than the latest ChangedAt that you have seen.
 	ChangedFrom time.Time
 }
 

@@ -206,6 +206,8 @@ CREATE TABLE public.labels (
     released_at timestamp with time zone,
     held_by_operator boolean DEFAULT false NOT NULL,
     confirmed_version integer,
+    hold_released boolean DEFAULT false NOT NULL,
+    confirmed_void timestamp with time zone,
     CONSTRAINT labels_cost_cents_check CHECK ((cost_cents >= 0)),
     CONSTRAINT labels_currency_check CHECK ((currency ~ '^[A-Z]{3}$'::text)),
     CONSTRAINT labels_document_state_check CHECK ((document_state = ANY (ARRAY['stored'::text, 'due'::text, 'none'::text]))),
@@ -2524,7 +2526,8 @@ AS $function$
 BEGIN
     WITH inherited AS (
         UPDATE labels
-        SET held = true, held_by_operator = true, confirmed_version = coalesce(confirmed_version, label_version), revision = revision + (NOT held)::integer
+        SET held = true, held_by_operator = true, confirmed_version = coalesce(confirmed_version, label_version),
+            revision = revision + (NOT (held AND held_by_operator))::integer
         WHERE label_id = label RETURNING intent_id
     )
     INSERT INTO audit_log (actor, action, subject, reason)

@@ -63,6 +63,19 @@ func TestAutomaticVoids(t *testing.T) {
 		require.Equal(t, []any{VoidVoided, before + 2}, []any{b.current(l).VoidState, b.count(requests)})
 	})
 
+	t.Run("NeedNoConfirmationIfTheyAreRefused", func(t *testing.T) {
+		t.Parallel()
+		for takenOver, want := range map[bool]string{false: "", true: "void_refused"} {
+			b, l := setupAutoVoid(t, keyed, inThreePieces)
+			if takenOver {
+				b.change(l, Change{Void: true})
+			}
+			b.carrier.voidAnswers = []carrier.VoidResult{{State: carrier.VoidRefused}}
+			require.NoError(t, b.sendVoid(t.Context(), l))
+			require.Equal(t, []string{VoidRefused, want}, []string{b.current(l).VoidState, b.current(l).Standing.Confirmations})
+		}
+	})
+
 	t.Run("AreNotRequestedForALabelThatMayTravel", func(t *testing.T) {
 		t.Parallel()
 		b := setupHistories(t, keyed, 10, voidsAutomatically)
@@ -348,13 +361,17 @@ func TestACancellationTracksItsLabelBeforeTheVoid(t *testing.T) {
 	b := setupHistories(t, keyed, 2, func(*Tracking) {})
 	left, stayed := b.buyWith(), b.buyWith()
 	b.run()
+	endpoint := b.listen(left.CallerID)
 	b.history.add(left.TrackingNo, carrier.EventInTransit)
 	for _, l := range []Label{left, stayed} {
 		b.cancel(l.IntentID)
 		require.Equal(t, VoidRequested, b.current(l).VoidState)
 		require.NoError(t, b.sendVoid(t.Context(), l))
 	}
-	require.Equal(t, []string{VoidNone, VoidVoided}, []string{b.current(left).VoidState, b.current(stayed).VoidState})
+	b.cancel(left.IntentID)
+	require.Equal(t, []string{VoidRefused, VoidVoided}, []string{b.current(left).VoidState, b.current(stayed).VoidState})
+	require.Equal(t, []string{"label.void_refused", "label.voided"}, b.announced(endpoint))
+	require.Len(t, b.carrier.voids, 1)
 	require.Equal(t, "scanned", b.intent(left.IntentID).LastReason)
 	require.Empty(t, b.unused(ownScope, UnusedFilter{}))
 

@@ -96,8 +96,8 @@ func (o *Outbox) MayOrderSubmission(ctx context.Context, s Submission) error {
 //   - With no call open, the intent is rejected at once, and the next label version may be ordered.
 //   - With a call open, the intent stays unfinished until that call is resolved. It is then rejected,
 //     and a label that was sold is discarded and voided.
-//   - A purchased intent stays purchased, and its label's void is requested. If the carrier has scanned the label, it stays valid,
-//     and LastReason is "scanned".
+//   - A purchased intent stays purchased, and its label's void is requested. If the carrier has scanned the label, the void ends
+//     as refused without being sent, and LastReason is "scanned".
 //   - An intent that has ended without a label keeps its result. The console stops listing its parcel as without a label.
 //
 // The actor is recorded in the timeline, and in the audit log unless [WithActor] gives another. An actor other than the caller

@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"bytes"
 	"context"
 	"testing"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/internal/operations/audit"
 	"waybill/outbox/internal/intent"
 )
 
@@ -107,6 +109,21 @@ func TestVoid(t *testing.T) {
 		require.Equal(t, "used  at a dock", now.VoidMessage)
 		require.NoError(t, v.work(was.ID))
 		require.Len(t, v.carrier.voids, 1)
+	})
+
+	t.Run("IsRepeatedByAnOperatorUnderANewKey", func(t *testing.T) {
+		t.Parallel()
+		v, was := setupVoiding(t)
+		v.carrier.voidAnswers = []carrier.VoidResult{{State: carrier.VoidRefused}, {State: carrier.VoidUnknown}}
+		v.ask(was.ID)
+		require.NoError(t, v.work(was.ID))
+		_, err := v.box.Revise(audit.AsOperator(t.Context()), v.order.CallerID, was.ID, Change{Void: true}, nil)
+		require.NoError(t, err)
+		require.Error(t, v.work(was.ID))
+		require.NoError(t, v.work(was.ID))
+		require.Equal(t, []string{"refused", "unknown", "voided"}, v.events(was.IntentID))
+		require.NotEqual(t, v.carrier.voids[0].CarrierKey, v.carrier.voids[1].CarrierKey, "a keyed carrier would replay its refusal")
+		require.Equal(t, v.carrier.voids[1].CarrierKey, v.carrier.voids[2].CarrierKey)
 	})
 
 	t.Run("IsAskedAgainUntilTheCarrierSaysWhatBecameOfIt", func(t *testing.T) {
@@ -338,4 +355,35 @@ func TestALookUpThatHangsKeepsNoVoidBack(t *testing.T) {
 	}
 	require.NoError(t, err)
 	require.Equal(t, VoidVoided, b.label(s.CallerID, label.ID).VoidState)
+}
+
+func TestANewKeyGetsNoVoidLabel(t *testing.T) {
+	t.Parallel()
+	for state, want := range map[string]AnswerKind{
+		VoidNone: Final, VoidRefused: Final, VoidRequested: ParcelLabelled, VoidInDoubt: ParcelLabelled, VoidVoided: ParcelLabelled,
+	} {
+		t.Run(state, func(t *testing.T) {
+			t.Parallel()
+			v, label := setupVoiding(t)
+			v.exec(`UPDATE labels SET void_state = $1, voided_at = CASE WHEN $1 = 'voided' THEN now() END`, state)
+			saved, reprint := v.accept(v.order), v.order
+			reprint.Key = "label:918273:1:v2"
+			check := func() {
+				require.Equal(t, saved.Body, v.accept(v.order).Body, "the original key")
+				got := v.accept(reprint)
+				require.Equal(t, []any{want, label.IntentID}, []any{got.Kind, got.IntentID})
+				require.Equal(t, want == Final, bytes.Equal(saved.Body, got.Body))
+			}
+			check()
+			v.exec(`DELETE FROM idempotency_keys`)
+			check()
+			if state != VoidRequested && state != VoidInDoubt { // An open void keeps its order out of the archive.
+				v.archiveAll()
+				saved = v.accept(v.order) // The test has moved the purchase into the past.
+				require.Equal(t, label.ID, saved.LabelID)
+				check()
+			}
+			require.Equal(t, 1, v.carrier.callCount())
+		})
+	}
 }

@@ -14,7 +14,7 @@ import (
 )
 
 // Cancel withdraws an order. A caller's cancellation of a purchased order voids its label, unless that is scanned. An operator,
-// whose scope is all callers, gets [outbox.ErrRevised] instead, because the label may already be on a parcel.
+// whose scope is all callers, gets [outbox.ErrRevised] instead, because [Service.StopParcel] has other consequences.
 func (s *Service) Cancel(ctx context.Context, scope outbox.Scope, id uuid.UUID, actor string) (outbox.Intent, error) {
 	if scope.All {
 		intent, err := s.Outbox.AnyIntent(ctx, id)
@@ -24,6 +24,20 @@ func (s *Service) Cancel(ctx context.Context, scope outbox.Scope, id uuid.UUID, 
 		scope.CallerID = intent.CallerID
 	}
 	return s.Outbox.Cancel(ctx, scope.CallerID, id, actor)
+}
+
+// StopParcel is an operator's cancellation of a purchased order. It also stops the labels that this one has replaced, whatever the
+// carrier responds to the void. It returns [outbox.ErrRevised] if the order is already cancelled, or if a later version would still ship.
+func (s *Service) StopParcel(ctx context.Context, id uuid.UUID, actor string) (outbox.Intent, error) {
+	intent, err := s.Outbox.AnyIntent(ctx, id)
+	if err != nil || intent.State != outbox.Purchased {
+		return intent, cmp.Or(err, outbox.ErrRevised)
+	}
+	label, err := s.Outbox.AnyLabel(ctx, intent.LabelID)
+	if err != nil || !label.Standing.CanStopParcel() {
+		return intent, cmp.Or(err, outbox.ErrRevised)
+	}
+	return s.Outbox.Cancel(audit.AsOperator(ctx), intent.CallerID, id, actor)
 }
 
 // Revise edits, holds or voids a label in the scope.

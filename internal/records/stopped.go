@@ -21,5 +21,5 @@ var stoppedAt = latest(`greatest(
 	CASE WHEN ` + voiding + ` THEN ` + never + ` ELSE coalesce(voided_at, replaced_at) END,
 	(SELECT max(recorded_at) FILTER (WHERE outcome = 'cancel_requested') FROM carrier_calls WHERE intent_id = l.intent_id))`)
 
-// unconfirmedSince is when the label of an intent i was bought or replaced. An old label would not join a wave anyway.
-var unconfirmedSince = latest(`greatest(bought_at, replaced_at)`)
+// unconfirmedSince is when the label of an intent i was bought, replaced or released. An old label would not join a wave anyway.
+var unconfirmedSince = latest(`greatest(bought_at, replaced_at, released_at)`)

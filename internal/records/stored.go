@@ -2,12 +2,16 @@ package records
 
 import (
 	"context"
+	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgxpool"
+
 	"waybill/internal/contract/shippable"
+	"waybill/internal/platform/bykey"
 	"waybill/internal/platform/derived"
 )
 
@@ -27,7 +31,7 @@ const markedIntents = `SELECT DISTINCT coalesce((SELECT intent_id FROM labels WH
 
 // unusual is true of every intent i in a stored view. It saves testing each view whenever an ordinary label is printed or scanned.
 var unusual = `(i.end_reason IS NOT NULL OR i.label_version > 1 OR ` + shippable.CancelledBy("i") + ` IS NOT NULL OR ` + labelIs(`(
-	held OR void_state <> 'none' OR replaced_at IS NOT NULL
+	held OR hold_released OR void_state <> 'none' OR replaced_at IS NOT NULL
 	OR (SELECT unused OR stalled OR status IN ('exception', 'returned') FROM label_tracking WHERE label_id = l.label_id))`) + `)`
 
 // memberships selects the stored views that an intent i is in, and its expiry in each. The status is computed only once.
@@ -39,6 +43,33 @@ func memberships() string {
 		}
 	}
 	return strings.Join(parts, ` UNION ALL `)
+}
+
+// RepairViews returns a periodic task that covers for release 0.6.0. That release refreshes [StoredViews] without knowing the
+// stops below, so their parcels would be in no list although waves leave them out. The task refreshes them when it starts,
+// and then only if a process of that release has been running since its last call.
+func RepairViews(db *pgxpool.Pool) func(context.Context) error {
+	due := true
+	return func(ctx context.Context) error {
+		var running bool
+		err := db.QueryRow(ctx, `SELECT EXISTS (SELECT FROM live_processes WHERE release = '0.6.0')`).Scan(&running)
+		if due = due || running; err != nil || !due {
+			return err
+		}
+		if _, err := db.Exec(ctx, `
+			INSERT INTO stale_marks (id, target)
+			SELECT id, 'order_views' FROM (
+				SELECT intent_id FROM labels WHERE `+bykey.VoidState+` = 'refused' AND bought_at > `+daysAgo(RecentDays)+`
+				UNION SELECT intent_id FROM labels WHERE released_at > `+daysAgo(RecentDays)+` AND (hold_released OR void_state || '' = 'refused')
+				UNION SELECT intent_id FROM carrier_calls WHERE actor IS NOT NULL AND recorded_at > `+daysAgo(RecentDays)+` AND reason = $1
+			) AS stopped,
+			LATERAL (SELECT * FROM label_intents WHERE intent_id = stopped.intent_id LIMIT 1) AS i,
+			LATERAL (SELECT i.intent_id UNION ALL SELECT v.intent_id FROM `+shippable.Versions("i")+`) AS versions (id)`, shippable.ParcelStopped); err != nil {
+			return fmt.Errorf("marking stopped parcels: %w", err)
+		}
+		due = running
+		return nil
+	}
 }
 
 // catchUp brings a stored view up to date for the orders since a time.

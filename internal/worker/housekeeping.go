@@ -84,6 +84,7 @@ func (w *worker) housekeeping(ctx context.Context) *sync.WaitGroup {
 	for _, table := range append(o.DerivedTables(), wave.Candidates, records.StoredViews) {
 		every("refresh "+table.Name, refreshEvery, drain(func(ctx context.Context) (int, error) { return table.Maintain(ctx, w.pool) }))
 	}
+	every("repair order_views", time.Minute, records.RepairViews(w.pool))
 	every("sweep", sweepEvery, drain(o.SweepKeys))
 	start("gauge", pace{every: gaugeEvery, perOrder: gaugePerParked, orders: o.Parked}, o.Gauge) // The alert ServiceDown uses this name.
 	start("ring for events", pace{every: requeueEvery, class: connlimit.Short}, o.RequeueEvents)

@@ -10,8 +10,10 @@ import (
 
 // account is a keyed carrier that responds as it is told.
 type account struct {
-	outcome   carrier.Outcome
-	voidState carrier.VoidState
+	outcome    carrier.Outcome
+	voidResult carrier.VoidResult
+	// hasParcel is true if the label of the next void has been scanned. A carrier that bills on scan has then billed it.
+	hasParcel bool
 	// voided and forms are its ledger, by reference.
 	voided map[string]bool
 	forms  map[string]int
@@ -54,8 +56,10 @@ func (*account) Find(_ context.Context, q carrier.Query) ([]carrier.Label, error
 }
 
 func (a *account) Void(_ context.Context, r carrier.VoidRequest) carrier.VoidResult {
-	a.voided[r.LabelID] = a.voidState == carrier.Voided
-	return carrier.VoidResult{State: a.voidState, Message: "Parcel for " + echoed}
+	result := a.voidResult
+	a.voided[r.LabelID] = result == granted || result == nothingToRefund && !a.hasParcel
+	result.Message = "Parcel for " + echoed
+	return result
 }
 
 func (a *account) Manifest(_ context.Context, r carrier.ManifestRequest) carrier.ManifestResult {

@@ -60,6 +60,7 @@ func (w *warehouse) upgrade() {
 	require.NoError(w.t, err)
 	testdb.Exec(w.t, w.db, `
 		TRUNCATE stale_marks, unprinted_labels, unmanifested_labels, unmanifested_classes, manifest_counts, order_views, unsuccessful_intents;`+string(marks))
+	require.NoError(w.t, records.RepairViews(w.db)(w.t.Context()))
 }
 
 func (w *warehouse) checkEndOfDay() {
@@ -155,7 +156,7 @@ func TestAnExpiredLabelReturnsToTheQueueWhenItIsReleased(t *testing.T) {
 	require.Equal(t, 1, candidates())
 	testdb.Exec(t, w.db, `UPDATE unprinted_labels SET expires_at = now()`)
 	require.Zero(t, candidates())
-	w.release(v)
+	w.release(v, "caller")
 	w.takeWave()
 	require.Zero(t, candidates())
 }

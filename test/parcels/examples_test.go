@@ -6,7 +6,6 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier"
 	"waybill/outbox"
 	"waybill/test/testdb"
 )
@@ -23,14 +22,14 @@ func TestAHoldPassesToAShipmentThatTakesInItsParcel(t *testing.T) {
 	w := newWarehouse(t, 0)
 	first, second := w.buy(&parcel{order: "1", no: 1}, 1), w.buy(&parcel{order: "1", no: 2}, 1)
 	w.hold(second, "operator")
-	w.void(second)
-	w.decideVoid(second, carrier.Voided)
+	w.void(second, "caller")
+	w.decideVoid(second, granted)
 	together := w.buy(first.parcel, 2)
 	w.poll()
 	require.Equal(t, []string{"held"}, w.mirror[together.labelID].DoNotShip)
 	require.Equal(t, together.labelID, w.mirror[second.labelID].ReplacedBy)
 
-	w.release(together)
+	w.release(together, "operator")
 	next := w.buy(first.parcel, 2)
 	w.poll()
 	require.Equal(t, labelRead{Status: "active", Revision: 1}, w.mirror[next.labelID], "a released hold does not return")

@@ -1,6 +1,7 @@
 package parcels
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/google/uuid"
@@ -12,6 +13,9 @@ type parcel struct {
 	no          int32
 	versions    []*version
 	steps       []string
+
+	// everStopped is true once anyone has held, voided or cancelled a version.
+	everStopped bool
 }
 
 // version is one order of a parcel, and its label.
@@ -25,6 +29,18 @@ type version struct {
 	void                string // empty, voiding, voided or refused
 	heldBy, cancelledBy string
 	onlyCancelAsked     bool
+
+	// spared is true while the void is refused because the parcel had left before its cancellation.
+	spared bool
+
+	// stopsParcel is true if a supervisor has cancelled the order after its purchase.
+	stopsParcel bool
+
+	// endedStops has this label's stops that have ended without a supervisor, by the reason that reads give.
+	endedStops map[string]bool
+
+	// events has the results of voids that the caller has received.
+	events []string
 
 	scanned, printed, pulled, inWave, manifested bool
 
@@ -69,36 +85,51 @@ func (v *version) sell() {
 		v.heldBy, v.confirmed = "operator", true
 	}
 	// A parcel that has left keeps its label, unless the caller has clearly meant that one.
-	if v.voidPrevious && current != nil && current.void == "" && (!current.scanned || current == last(where(v.versions[:v.number-1], bought))) {
-		current.void = "voiding"
+	if v.voidPrevious && current != nil && (current.void == "" || current.spared) && (!current.scanned || current == last(where(v.versions[:v.number-1], bought))) {
+		current.void, current.spared, v.everStopped = "voiding", false, true
 	}
 }
 
 func (v *version) cancel(by string) {
-	if v.cancelledBy == "" {
-		v.cancelledBy = by
+	if v.everStopped = true; v.cancelledBy == "" {
+		v.cancelledBy, v.stopsParcel = by, by == "operator" && bought(v) && !(live(v) && v.scanned)
 	}
 	switch {
 	case v.state == "waiting":
 		v.state = "ended"
-	case bought(v) && v.void == "" && !v.scanned:
-		v.askVoid()
+	case !live(v):
+	case v.scanned && v.void == "":
+		v.endVoid("refused")
+		v.spared = true
+	case !v.scanned && (v.void == "" || by == "operator"):
+		v.askVoid(by)
 		v.onlyCancelAsked = true
 	}
 }
 
-func (v *version) askVoid() {
-	if v.onlyCancelAsked = false; v.void != "" {
+func (v *version) endVoid(result string) {
+	v.void, v.onlyCancelAsked, v.endedStops["void_refused"] = result, false, result == "refused"
+	v.events = append(v.events, map[string]string{"voided": "label.voided", "refused": "label.void_refused"}[result])
+}
+
+func (v *version) askVoid(by string) {
+	v.onlyCancelAsked, v.everStopped = false, true
+	if again := v.void == "refused" && (by == "operator" || v.spared); v.void != "" && !again {
 		return
 	}
 	if next := last(v.earlier(live)); v.prints() && v.heldBy == "operator" && next != nil {
 		next.heldBy, next.confirmed = "operator", true
 	}
-	v.void = "voiding"
+	v.void, v.spared = "voiding", false
+}
+
+func (v *version) release(by string) {
+	v.endedStops["hold_released"] = by == "caller" && (v.heldBy == "operator" || v.endedStops["hold_released"])
+	v.heldBy = ""
 }
 
 func (v *version) hold(by string) {
-	if v.heldBy == "operator" {
+	if v.everStopped = true; v.heldBy == "operator" {
 		return
 	}
 	v.heldBy = by
@@ -117,10 +148,15 @@ func names(all map[string]bool) (set []string) {
 	return set
 }
 
+// cancelled includes the labels that a supervisor's cancellation would otherwise make current again.
+func (v *version) cancelled() bool {
+	return v.cancelledBy != "" || len(v.later(func(o *version) bool { return o.stopsParcel })) > 0
+}
+
 func (v *version) doNotShip() []string {
 	return names(map[string]bool{
 		"discarded": v.state == "discarded", "voided": v.void == "voided", "voiding": v.void == "voiding", "held": v.heldBy != "",
-		"replaced": len(v.later(live)) > 0, "being_replaced": len(v.later(expected)) > 0, "cancelled": v.cancelledBy != "",
+		"replaced": len(v.later(live)) > 0, "being_replaced": len(v.later(expected)) > 0, "cancelled": v.cancelled(),
 	})
 }
 
@@ -130,15 +166,17 @@ func (v *version) needsConfirmation() []string {
 	}
 	var heldBefore bool
 	for _, o := range v.earlier(bought) {
-		heldBefore = heldBefore && !o.confirmed || o.heldBy != ""
+		heldBefore = heldBefore && !o.confirmed || o.heldBy != "" || o.endedStops["hold_released"]
 	}
-	return names(map[string]bool{"earlier_held": heldBefore && !v.confirmed, "later_voided": len(v.later(bought)) > len(v.seen)})
+	reasons := map[string]bool{"earlier_held": heldBefore && !v.confirmed, "later_voided": len(v.later(bought)) > len(v.seen)}
+	maps.Copy(reasons, v.endedStops)
+	return names(reasons)
 }
 
 func (v *version) prints() bool { return live(v) && len(v.later(live)) == 0 }
 
 func (v *version) ships() bool {
-	return v.prints() && v.heldBy == "" && v.cancelledBy == "" && len(v.later(expected)) == 0
+	return v.prints() && v.heldBy == "" && !v.cancelled() && len(v.later(expected)) == 0
 }
 
 func (v *version) unconfirmed() bool { return v.needsConfirmation() != nil && !v.scanned }
@@ -148,7 +186,7 @@ func (v *version) joinsWave() bool {
 }
 
 func (v *version) toPull() bool {
-	return v.printed && !v.scanned && !v.pulled && (!v.prints() || v.cancelledBy != "")
+	return v.printed && !v.scanned && !v.pulled && (!v.prints() || v.cancelled())
 }
 
 // status is what the console shows.
@@ -166,7 +204,7 @@ func (v *version) status() string {
 		return "shipped"
 	case !v.prints():
 		return "replaced"
-	case v.cancelledBy != "":
+	case v.cancelled():
 		return "cancelled"
 	case len(v.later(expected)) > 0:
 		return "being_replaced"
@@ -182,7 +220,7 @@ func (v *version) statusWithoutLabel() string {
 		return "cancelled"
 	case len(v.later(always)) > 0:
 		return "replaced"
-	case current != nil && current.cancelledBy == "":
+	case current != nil && !current.cancelled():
 		return "replacement_failed"
 	}
 	return "no_label"

@@ -106,6 +106,10 @@ func newWarehouse(t *testing.T, seed uint64) *warehouse {
 	require.NoError(t, err)
 	// An account with a record of readable responses buys without a dispatcher.
 	testdb.Exec(t, db, `INSERT INTO dispatch_accounts (carrier, memory) VALUES ('sim', jsonb_build_object('trust', 2000, 'trust_at', now() + interval '1 day'))`)
+	testdb.Exec(t, db, `INSERT INTO callers (caller_id) VALUES ($1)`, callerID)
+	// An endpoint without types gets the events that every release knows.
+	testdb.Exec(t, db, `INSERT INTO webhook_endpoints (endpoint_id, caller_id, url, types, secret) VALUES ($1, $2, 'https://example.com', '{}', $3)`,
+		uuid.New(), callerID, make([]byte, 32))
 	return w
 }
 

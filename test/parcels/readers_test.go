@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
@@ -21,6 +22,7 @@ import (
 type labelRead struct {
 	Status            string    `json:"status"`
 	Held              bool      `json:"held"`
+	HeldByOperator    bool      `json:"held_by_operator"`
 	Return            bool      `json:"return"`
 	ReplacedBy        uuid.UUID `json:"replaced_by"`
 	DoNotShip         []string  `json:"do_not_ship"`
@@ -32,6 +34,7 @@ type labelRead struct {
 func (w *warehouse) decode(l outbox.Label) (read labelRead) {
 	require.NoError(w.t, json.Unmarshal(l.EncodeCurrent(), &read))
 	slices.Sort(read.DoNotShip)
+	slices.Sort(read.NeedsConfirmation)
 	read.scanned = l.Scan.State == "scanned"
 	return read
 }
@@ -41,6 +44,7 @@ func (w *warehouse) check() {
 	w.checkLabels()
 	w.checkOrders()
 	w.checkPrints()
+	w.checkEvents()
 	w.checkDerived()
 	for view, want := range map[records.View]func(*version) bool{"to_pull": (*version).toPull, "unconfirmed": (*version).unconfirmed} {
 		ids, err := w.records.Find(w.t.Context(), records.Filter{View: view}, "", 1000)
@@ -79,16 +83,38 @@ func (w *warehouse) checkLabels() {
 		want := labelRead{
 			Status: cmp.Or(strings.TrimSuffix(v.void, "refused"), "active"), Held: v.heldBy != "", Return: v.isReturn, Revision: l.Revision, scanned: v.scanned,
 			ReplacedBy: cmp.Or(last(v.later(live)), &version{}).labelID, DoNotShip: v.doNotShip(), NeedsConfirmation: v.needsConfirmation(),
+			HeldByOperator: v.heldBy == "operator",
 		}
+		require.True(w.t, v.everStopped || want.NeedsConfirmation == nil, "nobody has stopped %s", v)
 		require.Equal(w.t, want, w.decode(l), v)
 		require.Equal(w.t, want, w.mirror[l.ID], "the mirror: %s", v)
 		if before := w.reads[l.ID]; before.Revision == l.Revision && l.CoveredByRevision() {
 			require.Equal(w.t, want, before, "a conditional read: %s", v)
 		}
+		if before := w.reads[l.ID]; before.HeldByOperator != want.HeldByOperator {
+			require.Greater(w.t, l.Revision, before.Revision, v)
+		}
 		w.reads[l.ID] = want
 		require.Equal(w.t, v.void == "voided", w.account.voided[l.TrackingNo], "void at the carrier: %s", v)
 		require.Equal(w.t, v.manifested, w.account.forms[l.TrackingNo] > 0, "on a form: %s", v)
 		require.LessOrEqual(w.t, w.account.forms[l.TrackingNo], 1, v)
+	}
+}
+
+func (w *warehouse) checkEvents() {
+	received := map[uuid.UUID][]string{}
+	var id uuid.UUID
+	var event string
+	rows, _ := w.db.Query(w.t.Context(), `SELECT intent_id, type FROM webhook_deliveries WHERE type LIKE 'label.%' ORDER BY occurred_at`)
+	w.ok(pgx.ForEachRow(rows, []any{&id, &event}, func() error {
+		received[id] = append(received[id], event)
+		return nil
+	}))
+	for _, v := range w.versions(always) {
+		require.Equal(w.t, v.events, received[v.intentID], v)
+		if bought(v) && v.cancelledBy != "" && v.void != "voiding" {
+			require.NotEmpty(w.t, v.events, "a cancellation has ended without an event: %s", v)
+		}
 	}
 }
 
@@ -112,23 +138,23 @@ func (w *warehouse) checkOrders() {
 }
 
 func (w *warehouse) checkPrints() {
-	var refused []uuid.UUID
+	var unprintable []uuid.UUID
 	for ids := range slices.Chunk(intentIDs(w.versions(always)), printing.MaxLabels) {
 		require.NoError(w.t, w.waves.Printer.Print(w.t.Context(), printing.Request{CallerID: callerID, IDs: ids, Format: carrier.ZPL}, func(r printing.Result) error {
 			for _, p := range r.Problems {
-				refused = append(refused, p.ID)
+				unprintable = append(unprintable, p.ID)
 			}
 			return nil
 		}))
 	}
-	w.requireListed("not printable", refused, func(v *version) bool { return !v.prints() })
+	w.requireListed("not printable", unprintable, func(v *version) bool { return !v.prints() })
 }
 
 // checkErasure erases every order. That must remove the carrier's text, and change no status, code or direction.
 func (w *warehouse) checkErasure() {
 	refuseVoids := func() {
 		for _, v := range w.versions(func(v *version) bool { return v.void == "voiding" }) {
-			w.decideVoid(v, carrier.VoidRefused)
+			w.decideVoid(v, refused)
 		}
 	}
 	for _, v := range w.versions(open) {
@@ -141,7 +167,7 @@ func (w *warehouse) checkErasure() {
 		w.ok(w.orders.Erase(w.t.Context(), p.shop, p.order, "operator", "request"))
 	}
 	for _, v := range w.versions(func(v *version) bool { return live(v) && w.chance(8) }) {
-		w.void(v)
+		w.void(v, "operator")
 	}
 	refuseVoids()
 	require.Empty(w.t, w.tablesWithCarrierText())

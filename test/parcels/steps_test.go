@@ -26,6 +26,13 @@ const (
 
 var scopes = map[string]outbox.Scope{"caller": {CallerID: callerID}, "operator": {All: true}}
 
+// The carrier's responses to a void.
+var (
+	granted         = carrier.VoidResult{State: carrier.Voided}
+	nothingToRefund = carrier.VoidResult{State: carrier.Voided, Code: carrier.CodeNothingToRefund}
+	refused         = carrier.VoidResult{State: carrier.VoidRefused, Code: "scanned"} // A carrier's code may be one of Waybill's too.
+)
+
 type action struct {
 	name    string
 	weight  int
@@ -36,6 +43,7 @@ type action struct {
 func (w *warehouse) actions() []action {
 	waiting := func(v *version) bool { return v.state == "waiting" && len(where(v.versions, open)) == 1 }
 	voiding := func(v *version) bool { return v.void == "voiding" }
+	held := func(v *version) bool { return v.heldBy != "" }
 	return []action{
 		{"order after", 7, func(v *version) bool { return v == last(v.versions) && !open(v) }, func(v *version) { w.orderAny(v.parcel) }},
 		{"sell", 8, open, w.sell},
@@ -43,12 +51,16 @@ func (w *warehouse) actions() []action {
 		{"lose", 4, waiting, func(v *version) { v.state = "lost"; w.call(v, carrier.Unknown) }},
 		{"caller cancels", 2, always, func(v *version) { w.cancel(v, "caller") }},
 		{"operator cancels", 2, func(v *version) bool { return !bought(v) && v.cancelledBy == "" }, func(v *version) { w.cancel(v, "operator") }},
-		{"void", 3, bought, w.void},
-		{"grant the void", 3, voiding, func(v *version) { w.decideVoid(v, carrier.Voided) }},
-		{"refuse the void", 2, voiding, func(v *version) { w.decideVoid(v, carrier.VoidRefused) }},
+		{"operator stops", 2, bought, w.stop},
+		{"caller voids", 3, bought, func(v *version) { w.void(v, "caller") }},
+		{"operator voids", 2, bought, func(v *version) { w.void(v, "operator") }},
+		{"grant the void", 3, voiding, func(v *version) { w.decideVoid(v, granted) }},
+		{"have nothing to refund", 1, voiding, func(v *version) { w.decideVoid(v, nothingToRefund) }},
+		{"refuse the void", 5, voiding, func(v *version) { w.decideVoid(v, refused) }},
 		{"caller holds", 2, bought, func(v *version) { w.hold(v, "caller") }},
-		{"operator holds", 1, bought, func(v *version) { w.hold(v, "operator") }},
-		{"release", 2, func(v *version) bool { return v.heldBy != "" }, w.release},
+		{"operator holds", 2, bought, func(v *version) { w.hold(v, "operator") }},
+		{"caller releases", 4, held, func(v *version) { w.release(v, "caller") }},
+		{"operator releases", 2, held, func(v *version) { w.release(v, "operator") }},
 		{"scan", 1, func(v *version) bool { return bought(v) && !v.scanned }, w.scan},
 		{"print", 1, (*version).prints, w.print},
 		{"confirm", 4, (*version).unconfirmed, w.confirm},
@@ -104,7 +116,7 @@ func (v *version) submission() outbox.Submission {
 
 func (w *warehouse) order(v *version) {
 	v.versions = append(v.versions, v)
-	v.number, v.state = len(v.versions), "waiting"
+	v.number, v.state, v.endedStops = len(v.versions), "waiting", map[string]bool{}
 	answer, err := w.box.Accept(w.t.Context(), v.submission())
 	require.NoError(w.t, err)
 	require.Equal(w.t, outbox.Accepted, answer.Kind, v)
@@ -141,17 +153,29 @@ func (w *warehouse) cancel(v *version, by string) {
 	v.cancel(by)
 }
 
-func (w *warehouse) void(v *version) {
-	w.ok(w.orders.Revise(w.t.Context(), scopes["caller"], v.labelID, outbox.Change{Void: true}, nil))
-	v.askVoid()
+// stop is the console's cancellation of a purchased order. It is refused if it would leave a later version to ship.
+func (w *warehouse) stop(v *version) {
+	_, err := w.orders.StopParcel(w.t.Context(), v.intentID, "supervisor")
+	if v.cancelled() || len(v.later(live))+len(v.later(expected)) > 0 {
+		require.ErrorIs(w.t, err, outbox.ErrRevised, v)
+		return
+	}
+	require.NoError(w.t, err, v)
+	v.cancel("operator")
 }
 
-func (w *warehouse) decideVoid(v *version, state carrier.VoidState) {
-	w.account.voidState, v.void = state, string(state)
+func (w *warehouse) void(v *version, by string) {
+	w.ok(w.orders.Revise(w.t.Context(), scopes[by], v.labelID, outbox.Change{Void: true}, nil))
+	v.askVoid(by)
+}
+
+func (w *warehouse) decideVoid(v *version, response carrier.VoidResult) {
+	w.account.voidResult, w.account.hasParcel = response, v.scanned
 	require.NoError(w.t, w.voider.Work(w.t.Context(), job(outbox.VoidLabel{LabelID: v.labelID, Carrier: "sim"})), v)
-	if v.scanned && v.onlyCancelAsked {
-		v.void, v.onlyCancelAsked = "", false
+	if v.spared = v.scanned && v.onlyCancelAsked; v.spared || v.scanned && response == nothingToRefund {
+		response = refused
 	}
+	v.endVoid(string(response.State))
 }
 
 func (w *warehouse) hold(v *version, by string) {
@@ -161,9 +185,9 @@ func (w *warehouse) hold(v *version, by string) {
 	require.Equal(w.t, v.doNotShip(), w.decode(l).DoNotShip, v)
 }
 
-func (w *warehouse) release(v *version) {
-	w.ok(w.orders.Revise(w.t.Context(), scopes["operator"], v.labelID, outbox.Change{Held: new(false)}, nil))
-	v.heldBy = ""
+func (w *warehouse) release(v *version, by string) {
+	w.ok(w.orders.Revise(w.t.Context(), scopes[by], v.labelID, outbox.Change{Held: new(false)}, nil))
+	v.release(by)
 }
 
 func (w *warehouse) scan(v *version) {
@@ -181,6 +205,7 @@ func (w *warehouse) print(v *version) {
 func (w *warehouse) confirm(v *version) {
 	w.ok(w.waves.Confirm(w.t.Context(), []uuid.UUID{v.intentID}))
 	v.confirmed, v.seen = true, v.later(bought)
+	clear(v.endedStops)
 	if v.pulled { // Its box needs a new printout.
 		v.printed, v.pulled = false, false
 	}
@@ -203,7 +228,15 @@ func (w *warehouse) takeWave() {
 	}
 	w.requireListed("in the wave", taken.Intents, (*version).joinsWave)
 	for _, v := range w.versions((*version).joinsWave) {
+		w.requireNotCancelled(v)
 		v.inWave, v.printed = true, true
+	}
+}
+
+// requireNotCancelled checks the model itself. Once a supervisor has cancelled a purchased order, only a later order may leave.
+func (w *warehouse) requireNotCancelled(leaving *version) {
+	for _, v := range append(leaving.later(bought), leaving) {
+		require.False(w.t, v.cancelledBy == "operator" && !v.scanned, leaving)
 	}
 }
 
@@ -213,6 +246,7 @@ func (w *warehouse) manifest(versions []*version) {
 	for _, v := range versions {
 		request.LabelIDs = append(request.LabelIDs, v.labelID)
 		if v.ships() && !v.isReturn && !v.manifested {
+			w.requireNotCancelled(v)
 			v.manifested, eligible = true, true
 		}
 	}

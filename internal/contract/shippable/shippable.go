@@ -10,6 +10,8 @@
 //	held, being replaced or cancelled    no                    no                   yes
 //	replaced, or not live                no                    no                   no
 //
+// A label needs a confirmation if a stop of its parcel has ended without a supervisor's action. See [ConfirmationsOf].
+//
 // The functions that return SQL take the name of a row of labels. [Versions], [AnyVersion] and [CancelledBy] also take an intent.
 package shippable
 
@@ -27,10 +29,14 @@ const (
 	Voided        Obstacle = "voided"
 	Voiding       Obstacle = "voiding"        // Its void is requested or in doubt.
 	Replaced      Obstacle = "replaced"       // A later version is live.
-	Cancelled     Obstacle = "cancelled"      // Its order is cancelled, whatever became of the void.
+	Cancelled     Obstacle = "cancelled"      // Its order is cancelled or its parcel is stopped, whatever became of the void.
 	BeingReplaced Obstacle = "being_replaced" // A later version is being bought.
 	Held          Obstacle = "held"
 )
+
+// ParcelStopped is the timeline's reason for an operator's cancellation of a purchased order. It applies to the earlier labels too,
+// which the void would otherwise make current again.
+const ParcelStopped = "parcel_stopped"
 
 // Obstacles is empty for a label that may be shipped.
 type Obstacles []Obstacle
@@ -58,7 +64,7 @@ func obstacles(l string) string {
 		when(l+`.`+StatusConditions[string(Voided)], Voided) +
 		when(l+`.`+StatusConditions[string(Voiding)], Voiding) +
 		when(`bool_or(v.later AND v.state = 'live')`, Replaced) +
-		when(`EXISTS (SELECT `+cancellation(l)+`)`, Cancelled) +
+		when(`EXISTS (SELECT `+cancellation(l)+`) OR bool_or(v.later AND (SELECT reason = '`+ParcelStopped+`' `+cancellation("v")+`))`, Cancelled) +
 		when(`bool_or(v.later AND v.state = 'buying')`, BeingReplaced) +
 		when(l+`.held`, Held) + `NULL], NULL)`
 }
@@ -68,16 +74,37 @@ func Stopped(l string) string {
 	return fmt.Sprintf(`NOT %s <@ '{%s, %s}'`, ObstaclesOf(l), BeingReplaced, Held)
 }
 
-// ConfirmationsOf returns SQL for the reasons why a label without obstacles needs a supervisor's confirmation: earlier_held and
-// later_voided. A confirmation covers the holds of all earlier versions, and the later labels that existed at the time.
+// ConfirmationsOf returns SQL for the reasons why a label without obstacles needs a supervisor's confirmation. Each names a stop
+// that has ended without a supervisor's action:
+//
+//	earlier_held    It replaces a label that was on hold, and has not inherited that hold.
+//	later_voided    A later label had replaced it.
+//	void_refused    Someone had asked for its void.
+//	hold_released   An operator had put it on hold, and its caller has released it.
+//
+// A confirmation covers the holds of all earlier versions, and the later labels and the void that existed at the time.
 func ConfirmationsOf(l string) string { return overVersions(l, confirmations(l)) }
 
 func confirmations(l string) string {
-	return fmt.Sprintf(`CASE WHEN count(*) = 0 OR cardinality(%[2]s) > 0 THEN '{}' ELSE array_remove(ARRAY[
-		CASE WHEN %[1]s.confirmed_version IS NULL AND max(v.label_version) FILTER (WHERE NOT v.later AND v.held)
+	return fmt.Sprintf(`CASE WHEN count(*) = 0 AND NOT %[3]s AND NOT %[1]s.hold_released OR cardinality(%[2]s) > 0 THEN '{}' ELSE array_remove(ARRAY[
+		CASE WHEN %[1]s.confirmed_version IS NULL
+			AND max(v.label_version) FILTER (WHERE NOT v.later AND (v.held OR (SELECT hold_released FROM labels WHERE label_id = v.label_id)))
 			>= coalesce(max(v.label_version) FILTER (WHERE NOT v.later AND v.confirmed), 0) THEN 'earlier_held' END,
-		CASE WHEN bool_or(v.later AND v.state = 'withdrawn' AND v.label_version > coalesce(%[1]s.confirmed_version, 0)) THEN 'later_voided' END
-	], NULL) END`, l, obstacles(l))
+		CASE WHEN bool_or(v.later AND v.state = 'withdrawn' AND v.label_version > coalesce(%[1]s.confirmed_version, 0)) THEN 'later_voided' END,
+		CASE WHEN %[3]s AND NOT %[4]s THEN 'void_refused' END,
+		CASE WHEN %[1]s.hold_released THEN 'hold_released' END
+	], NULL) END`, l, obstacles(l), unconfirmedRefusal(l), VoidIsAutomatic(l))
+}
+
+func unconfirmedRefusal(l string) string {
+	return fmt.Sprintf(`(%[1]s.void_state = 'refused' AND %[1]s.void_requested_at IS DISTINCT FROM %[1]s.confirmed_void)`, l)
+}
+
+// VoidIsAutomatic returns the SQL condition that only tracking has asked for a label's latest void.
+func VoidIsAutomatic(l string) string {
+	return fmt.Sprintf(`EXISTS (
+		SELECT FROM carrier_calls AS c WHERE c.intent_id = %[1]s.intent_id AND c.reason = 'unused' AND c.recorded_at = %[1]s.void_requested_at OFFSET 0
+	)`, l)
 }
 
 // JoinsWave returns the SQL condition that a label has no obstacle and needs no confirmation.
@@ -85,9 +112,10 @@ func JoinsWave(l string) string {
 	return overVersions(l, `cardinality(`+obstacles(l)+` || `+confirmations(l)+`) = 0`)
 }
 
-// Confirm returns the assignment with which an UPDATE confirms a label.
+// Confirm returns the assignments with which an UPDATE confirms a label. The revision covers the label's own stops, but not other versions.
 func Confirm(l string) string {
-	return `confirmed_version = ` + overVersions(l, `greatest(`+l+`.label_version, max(v.label_version) FILTER (WHERE v.state = 'withdrawn'))`)
+	return `revision = revision + (hold_released OR ` + unconfirmedRefusal(l) + `)::integer, hold_released = false, confirmed_void = void_requested_at,
+		confirmed_version = ` + overVersions(l, `greatest(`+l+`.label_version, max(v.label_version) FILTER (WHERE v.state = 'withdrawn'))`)
 }
 
 // ShipDate is SQL for the ship date of a label l with intent i, as YYYY-MM-DD. Manifests group labels by this date.

@@ -79,7 +79,8 @@ const overlay = `
 	), labels AS NOT MATERIALIZED (
 		TABLE labels UNION ALL
 		SELECT r.* FROM archived_labels, jsonb_populate_record(NULL::labels, l || jsonb_build_object(
-			'created_by_key', l -> 'idem_key', 'void_message', '', 'note', '', 'custom_reference', '', 'document_state', 'stored', 'forms_due', false
+			'created_by_key', l -> 'idem_key', 'void_message', '', 'note', '', 'custom_reference', '', 'document_state', 'stored', 'forms_due', false,
+			'hold_released', false, 'confirmed_void', l -> 'void_requested_at'
 		)) AS r
 	), carrier_calls AS NOT MATERIALIZED (
 		TABLE carrier_calls UNION ALL

@@ -38,7 +38,7 @@ func (s Store) Risks(ctx context.Context, period time.Duration) ([]Risk, error) 
 		billed AS (
 			SELECT f.carrier, sum(f.billed_cents) AS cents, sum(f.credited_cents) AS credited
 			FROM findings AS f
-			WHERE f.kind IN ('billed_risked', 'billed_discarded', 'billed_no_label', 'billed_voided', 'void_credit_missing')
+			WHERE f.kind IN ('billed_risked', 'billed_discarded', 'billed_no_label', 'billed_voided', 'void_credit_missing', 'voided_label_scanned')
 				AND (f.state <> 'cleared' OR f.credited_cents > 0)
 				AND (
 					(f.carrier, f.tracking_no) IN (SELECT carrier, tracking_no FROM risks WHERE tracking_no IS NOT NULL)

@@ -142,6 +142,7 @@ type changeable struct {
 	DeliveryDate string         `json:"delivery_date,omitzero"`
 	Metadata     jsontext.Value `json:"metadata,omitzero"`
 
+	HeldByOperator    bool      `json:"held_by_operator,omitzero"`
 	Return            bool      `json:"return,omitzero"`
 	ReplacedBy        uuid.UUID `json:"replaced_by,omitzero"`
 	DoNotShip         []string  `json:"do_not_ship,omitempty"`
@@ -208,6 +209,7 @@ func (l *Label) EncodeCurrent() []byte {
 		DeliveryDate:    l.Delivery.Date,
 		Metadata:        l.Metadata.JSON(),
 
+		HeldByOperator:    l.Standing.HeldByOperator,
 		Return:            l.Standing.Return,
 		ReplacedBy:        l.Standing.ReplacedBy,
 		DoNotShip:         strings.Fields(l.Standing.Obstacles),

@@ -37,8 +37,8 @@ type Change struct {
 	// WeightG is in grams, above zero.
 	WeightG *int64
 
-	// Void asks the carrier to void the label. The request cannot be withdrawn, and a void that the carrier has
-	// refused stays refused. A void that is in doubt is requested again.
+	// Void asks the carrier to void the label. The request cannot be withdrawn. A void that is in doubt is requested
+	// again, but only an operator can repeat one that the carrier has refused.
 	Void bool
 }
 
@@ -99,6 +99,9 @@ type Transaction struct {
 	// canceller is the actor, if the change is the cancellation of the label's order.
 	canceller string
 
+	// voidsAgain is true if the change may repeat a refused void.
+	voidsAgain bool
+
 	// written is true once a try has written the label, and so may have committed.
 	written bool
 }
@@ -137,12 +140,14 @@ func (t *Transaction) Run(ctx context.Context, tx pgx.Tx) error {
 }
 
 func (t *Transaction) lock(ctx context.Context, tx pgx.Tx) (l query.Label, err error) {
-	selected := query.CurrentColumns(&l)
+	var spared bool
+	selected := append(query.CurrentColumns(&l), columns.Read(void.Spared, &spared))
 	err = selected.Scan(tx.QueryRow(ctx, `
 		SELECT `+selected.SQL()+` FROM labels AS l
 		WHERE `+query.OwnedBy("l")+` AND l.label_id = $2
 		-- If two writers have read the same revision, the second waits and then sees the first one's change.
 		FOR NO KEY UPDATE`, t.CallerID, t.ID))
+	t.voidsAgain = spared || audit.ByOperator(ctx)
 	return l, err
 }
 
@@ -154,12 +159,13 @@ func (t *Transaction) write(ctx context.Context, tx pgx.Tx, l query.Label) error
 		UPDATE labels
 		SET held = $3, note = $4, custom_reference = $5, weight_g = $6, revision = $7,
 			held_by_operator = held_by_operator AND held AND $3,
+			hold_released = CASE WHEN held AND NOT $3 THEN NOT $11 AND (held_by_operator OR hold_released) ELSE hold_released END,
 			released_at = CASE WHEN held AND NOT $3 THEN now() ELSE released_at END,
 			void_state = $8, void_code = $9, void_message = $10,
 			void_requested_at = CASE WHEN $8 = void_state THEN void_requested_at ELSE now() END
 		WHERE label_id = $1 AND revision = $2`,
 		t.ID, previous.Revision, l.Held, l.Note, l.CustomReference, columns.NullIfZero(l.WeightG), l.Revision,
-		l.VoidState, l.VoidCode, l.VoidMessage)
+		l.VoidState, l.VoidCode, l.VoidMessage, audit.ByOperator(ctx))
 	if err != nil {
 		return fmt.Errorf("writing the label: %w", err)
 	}
@@ -198,14 +204,15 @@ func (c Condition) allows(revision int64, hasEffect bool) bool {
 	return !hasEffect && slices.ContainsFunc(c, func(n int64) bool { return n > 0 && n < revision })
 }
 
-// apply returns the label with the change made.
-func (c Change) apply(l query.Label) query.Label {
+// wanted returns the label with the change made.
+func (t *Transaction) wanted(l query.Label) query.Label {
+	c := t.Change
 	set(&l.Held, c.Held)
 	set(&l.Note, c.Note)
 	set(&l.CustomReference, c.CustomReference)
 	set(&l.WeightG, c.WeightG)
-	if c.Void {
-		void.Request(&l)
+	if c.Void && !t.spares(l) {
+		void.Request(&l, t.voidsAgain)
 	}
 	return l
 }

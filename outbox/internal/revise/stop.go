@@ -25,36 +25,45 @@ func (t *Transaction) spares(l query.Label) bool {
 	return t.canceller != "" && l.Scan.State == string(void.Scanned)
 }
 
-func (t *Transaction) wanted(l query.Label) query.Label {
-	if t.spares(l) {
-		return l
-	}
-	return t.Change.apply(l)
-}
-
 // recordDecisions stores who has stopped the parcel, which matters even if the label's fields stay as they were before.
 func (t *Transaction) recordDecisions(ctx context.Context, tx pgx.Tx, before query.Label) error {
-	if t.Change.Void && before.VoidState == void.Requested && !t.spares(before) {
+	if t.Change.Void && before.VoidState == void.Requested {
 		if err := void.TakeOver(ctx, tx, t.River, t.ID, t.canceller == ""); err != nil {
 			return err
 		}
 	}
 	switch {
-	case t.spares(before) && (before.VoidState == void.None || before.VoidState == void.Refused):
-		return intent.RecordCancellation(ctx, tx, before.IntentID, t.canceller, string(void.Scanned))
 	case t.canceller != "":
-		return intent.RecordCancellation(ctx, tx, before.IntentID, t.canceller, string(machine.Withdrawn))
+		return t.recordCancellation(ctx, tx, before)
 	case t.Change.Held != nil && *t.Change.Held && audit.ByOperator(ctx):
 		return holdParcel(ctx, tx, before)
 	}
 	return nil
 }
 
+func (t *Transaction) recordCancellation(ctx context.Context, tx pgx.Tx, before query.Label) error {
+	reason := string(machine.Withdrawn)
+	switch {
+	case t.spares(before) && (before.VoidState == void.None || before.VoidState == void.Refused):
+		reason = string(void.Scanned)
+	case audit.ByOperator(ctx):
+		reason = shippable.ParcelStopped
+	}
+	err := intent.RecordCancellation(ctx, tx, before.IntentID, t.canceller, reason)
+	if err == nil && t.spares(before) && before.VoidState == void.None {
+		return void.Spare(ctx, tx, t.River, t.ID, before.IntentID)
+	}
+	return err
+}
+
 // holdParcel makes a label's hold an operator's, which passes to the next version. If that is already bought, it is held at once.
 func holdParcel(ctx context.Context, tx pgx.Tx, before query.Label) error {
 	tag, err := tx.Exec(ctx, `
-		WITH l AS (UPDATE labels SET held_by_operator = true WHERE label_id = $1 AND NOT held_by_operator RETURNING *)
-		SELECT inherit_hold(`+shippable.ReplacedBy("l")+`, l.label_version) FROM l`, before.ID)
+		WITH l AS (
+			-- A new hold has already raised the revision.
+			UPDATE labels SET held_by_operator = true, revision = revision + $2::boolean::integer WHERE label_id = $1 AND NOT held_by_operator RETURNING *
+		)
+		SELECT inherit_hold(`+shippable.ReplacedBy("l")+`, l.label_version) FROM l`, before.ID, before.Held)
 	if err != nil || tag.RowsAffected() == 0 || !before.Held {
 		return err
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/riverqueue/river"
 
 	"waybill/carrier"
+	"waybill/internal/contract/shippable"
 	"waybill/internal/operations/audit"
 	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/txn"
@@ -18,9 +19,7 @@ import (
 
 // Automatic is SQL that is true while a label l waits for a void that only tracking has asked for. Any other request
 // gives void_requested_at a new value, and so takes the void over.
-const Automatic = `(l.void_state = 'requested' AND EXISTS (
-	SELECT FROM carrier_calls AS c WHERE c.intent_id = l.intent_id AND c.reason = 'unused' AND c.recorded_at = l.void_requested_at OFFSET 0
-))`
+var Automatic = `(l.void_state = 'requested' AND ` + shippable.VoidIsAutomatic("l") + `)`
 
 // MayBeAutomatic is SQL that is true if the automatic void of a label l may be requested: it has no void, or has an
 // automatic one that was stopped in doubt.
@@ -77,7 +76,7 @@ var errChanged = errors.New("the void has changed")
 // clear returns the obstacle to an automatic void. If there is none, it has counted the attempt, which must be sent at once.
 func (v *Voider) clear(ctx context.Context, p *pending, deadline time.Time) (obstacle Obstacle, err error) {
 	// What is stored may already decide, which saves the tracking request.
-	err = v.store.whileAutomatic(ctx, p, func(ctx context.Context, tx pgx.Tx) (err error) {
+	err = v.store.whileUnchanged(ctx, p, func(ctx context.Context, tx pgx.Tx) (err error) {
 		obstacle, err = v.guard.Obstacle(ctx, tx, p.carrier, p.labelID)
 		return err
 	})
@@ -87,7 +86,7 @@ func (v *Voider) clear(ctx context.Context, p *pending, deadline time.Time) (obs
 	if obstacle, err = v.guard.Recheck(ctx, p.carrier, p.labelID, p.reached, deadline); err != nil || obstacle != "" {
 		return obstacle, err
 	}
-	err = v.store.whileAutomatic(ctx, p, func(ctx context.Context, tx pgx.Tx) (err error) {
+	err = v.store.whileUnchanged(ctx, p, func(ctx context.Context, tx pgx.Tx) (err error) {
 		if obstacle, err = v.guard.Obstacle(ctx, tx, p.carrier, p.labelID); err != nil || obstacle != "" {
 			return err
 		}
@@ -116,8 +115,8 @@ func (v *Voider) stop(ctx context.Context, p *pending, obstacle Obstacle, seen s
 	}
 }
 
-// whileAutomatic runs fn with the label locked, so that a hold or another request comes wholly before or after it.
-func (s store) whileAutomatic(ctx context.Context, p *pending, fn func(context.Context, pgx.Tx) error) error {
+// whileUnchanged runs fn with the label locked, so that a hold or another request comes wholly before or after it.
+func (s store) whileUnchanged(ctx context.Context, p *pending, fn func(context.Context, pgx.Tx) error) error {
 	return s.txn.InPlainTx(ctx, func(ctx context.Context, tx pgx.Tx) error {
 		var same bool
 		if err := tx.QueryRow(ctx, `
@@ -134,7 +133,7 @@ func (s store) whileAutomatic(ctx context.Context, p *pending, fn func(context.C
 
 // withdraw makes the label usable again, and says why in the timeline.
 func (s store) withdraw(ctx context.Context, p *pending, obstacle Obstacle) error {
-	return s.whileAutomatic(ctx, p, func(ctx context.Context, tx pgx.Tx) error {
+	return s.whileUnchanged(ctx, p, func(ctx context.Context, tx pgx.Tx) error {
 		_, err := tx.Exec(ctx, `
 			WITH withdrawn AS (
 				UPDATE labels SET void_state = 'none', void_requested_at = NULL, void_failures = 0, void_sends = 0, revision = revision + 1

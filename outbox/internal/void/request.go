@@ -14,7 +14,8 @@ import (
 
 // requestable is SQL for the rule of [Request] about a label l. It also lets a request take over an automatic void, which
 // could otherwise still be withdrawn.
-const requestable = `(l.void_state IN ('none', 'in_doubt') OR l.void_state = 'refused' AND l.void_code = '` + codeNotOffered + `' OR ` + Automatic + `)`
+var requestable = `(l.void_state IN ('none', 'in_doubt') OR l.void_state = 'refused' AND l.void_code = '` + codeNotOffered + `'
+	OR ` + Spared + ` OR ` + Automatic + `)`
 
 // RequestUnheld requests the void of those labels that are not held, by the rule of [Request].
 func RequestUnheld(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx], labelIDs []uuid.UUID, detail string) error {

@@ -41,6 +41,7 @@ type pending struct {
 	lost          bool // The label was found by a search. Its caller never had it, and gets no event.
 	sentBefore    bool // The timeline has an earlier attempt, or a restore may have lost one.
 
+	scanned       bool // Tracking has shown that the carrier has the parcel.
 	unlessScanned bool // Only a cancellation has asked for it, and the label is tracked.
 	automatic     bool // Only tracking has asked for it.
 	reached       bool // An earlier attempt of an automatic void may have reached the carrier.
@@ -59,6 +60,7 @@ func (s store) load(ctx context.Context, labelID uuid.UUID) (*pending, error) {
 	defer cancel()
 	p := pending{labelID: labelID}
 	var key string
+	var refusals int
 	var shipment []byte
 	selected := columns.List{
 		columns.Read("l.intent_id", &p.intentID),
@@ -76,6 +78,8 @@ func (s store) load(ctx context.Context, labelID uuid.UUID) (*pending, error) {
 		columns.Read("coalesce(l.void_sends > 0, false) OR "+attempted+" OR "+restored, &p.sentBefore),
 		columns.Read("coalesce(l.void_sends > 0, "+attempted+") OR "+restored, &p.reached),
 		columns.Read("EXISTS (SELECT FROM label_tracking WHERE label_id = l.label_id OFFSET 0) AND "+byCancellation, &p.unlessScanned),
+		columns.Read(isScanned, &p.scanned),
+		columns.Read("(SELECT count(*) FROM carrier_calls WHERE intent_id = l.intent_id AND kind = 'void' AND outcome = 'refused')", &refusals),
 		columns.Read(Automatic, &p.automatic),
 		columns.Read("greatest(now() - l.bought_at, '1 microsecond')", &p.request.Age),
 		columns.Read("coalesce(i.trace_parent, '')", &p.traceParent),
@@ -97,13 +101,19 @@ func (s store) load(ctx context.Context, labelID uuid.UUID) (*pending, error) {
 	if json.Unmarshal(shipment, &p.request.Shipment) != nil {
 		p.request.Shipment = nil // The void does not depend on it.
 	}
-	p.request.CarrierKey = CarrierKey(p.caller, key)
+	p.request.CarrierKey = carrierKey(p.caller, key, refusals)
 	return &p, txn.ReadError("label", err)
 }
 
-// CarrierKey returns the key of the void of a caller's order. It has a prefix that no purchase's key
-// can have. A suffix would not do, because callers choose how their keys end.
-func CarrierKey(caller, key string) string { return "carrier::void:" + caller + ":" + key }
+// carrierKey returns the key of the void of a caller's order. It has a prefix that no purchase's key
+// can have. A suffix would not do, because callers choose how their keys end. The key changes after a
+// refusal, which a keyed carrier would otherwise replay.
+func carrierKey(caller, key string, refusals int) string {
+	if refusals > 0 {
+		return fmt.Sprintf("carrier::void%d:%s:%s", refusals+1, caller, key)
+	}
+	return "carrier::void:" + caller + ":" + key
+}
 
 var eventTypes = map[string]string{Voided: EventVoided, Refused: EventRefused, InDoubt: EventInDoubt}
 

@@ -32,9 +32,10 @@ const (
 // A connector may offer them later.
 const codeNotOffered = "not_offered"
 
-// Request moves l to Requested, unless its void is in progress or the carrier has decided it.
-func Request(l *query.Label) {
-	if l.VoidState == None || l.VoidState == InDoubt || l.VoidState == Refused && l.VoidCode == codeNotOffered {
+// Request moves l to Requested, unless its void is in progress or the carrier has decided it. A refusal is final unless
+// again is true, because callers repeat their request to poll for its result.
+func Request(l *query.Label, again bool) {
+	if l.VoidState == None || l.VoidState == InDoubt || l.VoidState == Refused && (again || l.VoidCode == codeNotOffered) {
 		l.VoidState, l.VoidCode, l.VoidMessage = Requested, "", ""
 	}
 }

@@ -95,7 +95,7 @@ func (v *Voider) attempt(ctx context.Context, permit labeljob.Permit, p *pending
 	if seen == seenVoided {
 		return v.store.record(ctx, p, Voided, reasonFound, carrier.VoidResult{State: carrier.Voided})
 	}
-	if withdrawn, err := v.withdrawIfScanned(ctx, p, checkBy); withdrawn || err != nil {
+	if spared, err := v.spareIfScanned(ctx, p, checkBy); spared || err != nil {
 		return err
 	}
 	if p.automatic {
@@ -119,6 +119,9 @@ func (v *Voider) attempt(ctx context.Context, permit labeljob.Permit, p *pending
 		if err := v.store.uncount(ctx, p); err != nil {
 			return err
 		}
+	}
+	if result.Code == carrier.CodeNothingToRefund && p.scanned {
+		result = carrier.VoidResult{State: carrier.VoidRefused, Code: string(Scanned), Message: "the carrier bills the label, because it has scanned the parcel"}
 	}
 	switch result.State {
 	case carrier.Voided:

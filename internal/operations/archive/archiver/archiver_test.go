@@ -203,6 +203,7 @@ func TestEveryColumnIsArchivedOrLeftOut(t *testing.T) {
 			unbegun unreadable written_off`},
 		"labels": {archive.Label{}, `
 			note custom_reference document_state forms_due void_failures void_sends released_at document_failures confirmed_version held_by_operator
+			confirmed_void hold_released
 			intent_id caller_id created_by_key order_id order_text order_quoted shop parcel_no label_version reference`},
 		"carrier_calls": {archive.Entry{}, `actor carrier_message intent_id lease_token`},
 		"invoice_lines": {archive.Line{}, ``},

@@ -205,10 +205,13 @@ type Label struct {
 	// The reasons not to ship the label: `discarded`, `voided`, `voiding`, `replaced`, `cancelled`, `being_replaced` and
 	// `held`. New reasons may be added. CreateLabel does not set this field, so read the label before you ship it.
 	DoNotShip []string `protobuf:"bytes,39,rep,name=do_not_ship,json=doNotShip,proto3" json:"do_not_ship,omitempty"`
-	// Why the console's waves wait for a supervisor's confirmation: `earlier_held` or `later_voided`.
+	// Why the console's waves wait for a supervisor's confirmation: `earlier_held`, `later_voided`, `void_refused` or
+	// `hold_released`. New reasons may be added.
 	NeedsConfirmation []string `protobuf:"bytes,40,rep,name=needs_confirmation,json=needsConfirmation,proto3" json:"needs_confirmation,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// True while an operator's hold is on the label.
+	HeldByOperator bool `protobuf:"varint,41,opt,name=held_by_operator,json=heldByOperator,proto3" json:"held_by_operator,omitempty"`
+	unknownFields  protoimpl.UnknownFields
+	sizeCache      protoimpl.SizeCache
 }
 
 func (x *Label) Reset() {
@@ -521,6 +524,13 @@ func (x *Label) GetNeedsConfirmation() []string {
 	return nil
 }
 
+func (x *Label) GetHeldByOperator() bool {
+	if x != nil {
+		return x.HeldByOperator
+	}
+	return false
+}
+
 // One piece of a multi-piece label.
 type LabelPiece struct {
 	state protoimpl.MessageState `protogen:"open.v1"`
@@ -730,7 +740,7 @@ var File_waybill_v1_label_proto protoreflect.FileDescriptor
 const file_waybill_v1_label_proto_rawDesc = "" +
 	"\n" +
 	"\x16waybill/v1/label.proto\x12\n" +
-	"waybill.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16waybill/v1/order.proto\"\x9c\v\n" +
+	"waybill.v1\x1a\x1fgoogle/protobuf/timestamp.proto\x1a\x16waybill/v1/order.proto\"\xc6\v\n" +
 	"\x05Label\x12\x19\n" +
 	"\blabel_id\x18\x01 \x01(\tR\alabelId\x12\x1b\n" +
 	"\tintent_id\x18\x02 \x01(\tR\bintentId\x12\x19\n" +
@@ -777,7 +787,8 @@ const file_waybill_v1_label_proto_rawDesc = "" +
 	"\vreplaced_by\x18& \x01(\tR\n" +
 	"replacedBy\x12\x1e\n" +
 	"\vdo_not_ship\x18' \x03(\tR\tdoNotShip\x12-\n" +
-	"\x12needs_confirmation\x18( \x03(\tR\x11needsConfirmation\x1a;\n" +
+	"\x12needs_confirmation\x18( \x03(\tR\x11needsConfirmation\x12(\n" +
+	"\x10held_by_operator\x18) \x01(\bR\x0eheldByOperator\x1a;\n" +
 	"\rMetadataEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\r\n" +
