@@ -141,8 +141,10 @@ func (c *Console) showOrder(r *request) error {
 		return errStale
 	}
 	earlier, later := parcels[this].ValidVersions(parcels)
+	stoppable := p.State == outbox.Purchased && !p.Archived && label.Standing.CanStopParcel() && label.VoidState != outbox.VoidVoided && !parcels[this].Scanned
 	return c.render(r, "order", "Order "+p.Parcel.Order(), data{
 		"P": &p, "This": parcels[this], "Earlier": earlier, "Later": later, "Parcels": parcels, "Label": label, "Query": r.filterQuery(),
+		"Stoppable": stoppable,
 	})
 }
 
@@ -251,6 +253,9 @@ func (c *Console) cancelOrder(r *request) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	if r.field("purchased") != "" {
+		return c.stopParcel(r, why)
+	}
 	// Cancelling an order that has been corrected since the page was loaded would not stop its parcel.
 	if parcels, err := c.Lookups.Load(r.Context(), []uuid.UUID{r.pathID("id")}, false); err != nil || len(parcels) == 1 && parcels[0].Status == "replaced" {
 		return "", cmp.Or(err, fail(http.StatusConflict, "A later version has replaced this order, so nothing was cancelled. To stop the parcel, open its latest version."))
@@ -265,6 +270,14 @@ func (c *Console) cancelOrder(r *request) (string, error) {
 		return "Cancellation requested. It completes when the open carrier request is resolved.", nil
 	}
 	return "Order cancelled.", nil
+}
+
+func (c *Console) stopParcel(r *request, why string) (string, error) {
+	intent, err := c.Orders.StopParcel(audit.WithReason(r.Context(), why), r.pathID("id"), r.user.Actor)
+	if intent.LastReason == "scanned" {
+		return "Order cancelled, but the carrier already has the parcel. Its label stays valid.", err
+	}
+	return "Order cancelled. Keep its parcel back. The timeline will show the carrier's response to the void.", err
 }
 
 func (c *Console) voidLabel(r *request) (string, error) {

@@ -32,3 +32,25 @@ func TestShowsOnlyTheVersionThatMayShip(t *testing.T) {
 		v.get("/labels/"+labels[other]+"/files/0").requireStatus(t, http.StatusGone)
 	}
 }
+
+func TestCancelsAPurchasedOrder(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Operator)
+	first, _ := v.bought("1", "TRACK1")
+	second, secondLabel := v.bought("2", "TRACK2")
+	v.follow(first, second)
+	require.NotContains(t, v.get("/orders/"+first).text(), "Cancel order")
+	v.post("/orders/"+first+"/cancel", "purchased", "1", "why", "Fraud").requireStatus(t, http.StatusConflict)
+
+	v.sees("/orders/"+second, "If the carrier refuses, the order stays cancelled", "is stopped too", "choose Cancel order instead")
+	v.does("/orders/"+second+"/cancel", "purchased", "1", "why", "Fraud")
+	require.Equal(t, "none requested", v.value(`SELECT string_agg(void_state, ' ' ORDER BY label_version) FROM labels`))
+	require.Equal(t, "Fraud", v.value(`SELECT reason FROM audit_log WHERE action = 'intent.cancel'`))
+	require.Empty(t, v.listed("/orders?view=purchased"))
+	require.Empty(t, v.listed("/orders?view=unconfirmed"))
+
+	v.exec(`UPDATE labels SET void_state = 'refused' WHERE label_id = $1`, secondLabel)
+	require.NotContains(t, v.sees("/orders/"+second, "Repeat void", "must not leave").text(), "Cancel order")
+	v.does("/labels/"+secondLabel+"/void", "seen", v.value(`SELECT revision FROM labels WHERE label_id = $1`, secondLabel), "why", "The carrier is back")
+	require.Equal(t, []string{second}, v.listed("/orders?view=voiding"))
+}

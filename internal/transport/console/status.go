@@ -64,13 +64,15 @@ func statusNote(p records.Parcel) string {
 
 // cautions explains the codes of [records.Parcel.Cautions].
 var cautions = map[string]string{
-	"earlier_held":    "An earlier version is on hold, but this label is not. Check that the parcel may leave.",
+	"earlier_held":    "An earlier version was put on hold, but this label is not on hold. Check that the parcel may leave.",
 	"earlier_printed": "An earlier version was printed. Find the box, and remove the earlier label.",
 	"later_failed":    "An attempt to replace this label failed. Check that the label is still correct.",
 	"later_cancelled": "A later version was cancelled. Check that this label is correct, and that its parcel should still ship.",
 	"later_voided":    "A later label was voided, so this one is current again. Check that it is correct, and that its parcel should still ship.",
+	"void_refused":    "The carrier refused to void this label, so it is still valid. Check that its parcel should still ship.",
+	"hold_released":   "An operator put this label on hold, and the application released it. Check that the parcel may leave.",
 	"being_replaced":  "A later version is being bought. You can print this label, but its parcel should wait for the new one.",
-	"cancelled":       "This order is cancelled, although its label is not voided. Its parcel must not leave.",
+	"cancelled":       "This parcel is cancelled and must not leave, although its label is not voided.",
 }
 
 // parcelProblem is a line of the overview.
@@ -85,7 +87,7 @@ func (c *Console) parcelProblems(r *request) (problems []parcelProblem, _ error)
 		recent              bool
 	}{
 		{records.NoLabel, "bad", "without a label", "Correct or cancel each order.", false},
-		{records.ReplacementFailed, "warn", "whose label could not be replaced", "The earlier label will ship unless you hold or void it.", false},
+		{records.ReplacementFailed, "warn", "whose label could not be replaced", "The earlier label will ship unless you cancel its order.", false},
 		{records.ToPull, "bad", "to pull", "These labels were voided, cancelled or replaced after they were printed.", false},
 		{records.Unconfirmed, "warn", "waiting for confirmation", "Waves leave these labels out until a supervisor confirms them.", false},
 		{records.OnHold, "info", "on hold", "Waves and manifests leave such labels out.", false},

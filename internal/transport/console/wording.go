@@ -238,6 +238,7 @@ var reasons = map[string]string{ //nolint:gosec // G101: bad_credentials is a re
 	"lost_label_not_cancelled":      "The carrier did not confirm that the lost label is cancelled. No replacement was bought.",
 	"settled_by_hand":               "Decided from the carrier's records or an invoice.",
 	"unused":                        "The carrier never scanned the label, so Waybill requested its void automatically.",
+	"parcel_stopped":                "An operator cancelled the purchased order, which also stops the parcel's earlier labels.",
 	"scanned":                       "The carrier has scanned the parcel.",
 	"held":                          "The label is on hold.",
 	"manifested":                    "The label is on a manifest, so its parcel may travel without a scan.",
