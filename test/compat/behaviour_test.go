@@ -59,6 +59,13 @@ func (b behaviour) lostBy(later behaviour) (lines []string) {
 	return lines
 }
 
+// only returns the cases whose description has a prefix.
+func (b behaviour) only(prefix string) behaviour {
+	b = maps.Clone(b)
+	maps.DeleteFunc(b, func(name string, _ outcome) bool { return !strings.HasPrefix(name, prefix) })
+	return b
+}
+
 // unexcused removes the lines that an exception covers. It also returns the exceptions that cover none.
 func unexcused(release string, lost []string) (rest, unused []string) {
 	for _, e := range exceptions {
@@ -74,7 +81,7 @@ func unexcused(release string, lost []string) (rest, unused []string) {
 }
 
 // TestBehaviour sends one seeded corpus of orders, quotes and commands to this build and to the releases from 0.4 on.
-// This build must carry out everything that a release did.
+// This build must carry out everything that a release did, and send the same events.
 func TestBehaviour(t *testing.T) {
 	t.Parallel()
 	trees := slices.DeleteFunc(releaseTrees(t), func(tree string) bool { return !includes(t, tree, "e7ae5a9f") })
@@ -88,6 +95,7 @@ func TestBehaviour(t *testing.T) {
 				b.observeOrders(t, tree)
 				b.observeInit(t, tree)
 				b.observeScript(t, tree)
+				b.observeEvents(t, tree)
 				mu.Lock()
 				defer mu.Unlock()
 				observed[commit(tree)] = b
@@ -97,10 +105,25 @@ func TestBehaviour(t *testing.T) {
 	require.Len(t, observed, len(trees)+1)
 	for _, tree := range trees {
 		lost, unused := unexcused(commit(tree), observed[commit(tree)].lostBy(observed[commit(current)]))
+		if commit(tree) != "eb30429c" { // That release lacks two events, as a test below shows.
+			require.Empty(t, observed[commit(current)].only("events").lostBy(observed[commit(tree)]), "events that %s did not send", commit(tree))
+		}
 		if len(lost)+len(unused) > 0 {
 			t.Errorf("lost since %s:\n%s\nexceptions that are not needed: %q", commit(tree), strings.Join(lost, "\n"), unused)
 		}
 	}
+
+	t.Run("FindsTheEventsThatRelease060Lost", func(t *testing.T) {
+		t.Parallel()
+		if observed["eb30429c"] == nil {
+			t.Skip("RELEASES lacks that release")
+		}
+		lost := observed[commit(current)].only("events").lostBy(observed["eb30429c"])
+		require.Len(t, lost, 2)
+		for _, line := range lost {
+			require.Regexp(t, `^events of a cancellation .*scan.*: label.void_refused before`, line)
+		}
+	})
 
 	// Release 0.5.0 refused some of what 0.4 carried out, so the comparison must fail for that pair.
 	t.Run("FindsTheBreaksOfRelease050", func(t *testing.T) {

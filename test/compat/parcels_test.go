@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"github.com/tidwall/gjson"
 )
 
 // buyVersion buys one version of an order's label.
@@ -37,6 +38,29 @@ func (s *stack) labelField(label response, name string) string {
 func (s *stack) awaitVoidState(label response, state string) {
 	s.t.Helper()
 	s.await("the void is "+state, func() bool { return s.labelField(label, "void_state") == state })
+}
+
+var trackedKind = kind{simKind.name, simKind.path, simKind.service, simKind.class, simKind.entry + ", tracking: {daily_requests: 1000, first_check_after: 1s}"}
+
+func (s *stack) scanState(label response) string {
+	return gjson.Get(s.get(s.url+label.location).body, "scan.state").Str
+}
+
+// scan hands a parcel to the carrier, and waits until tracking shows that.
+func (s *stack) scan(sim *simulator, label response) {
+	s.t.Helper()
+	require.NoError(s.t, sim.Scan(label.field("tracking_no")))
+	s.await("the scan is known", func() bool {
+		s.query(`UPDATE label_tracking SET next_at = now() WHERE label_id::text = $1 AND next_at > now() RETURNING ''`, label.field("label_id"))
+		return s.scanState(label) == "scanned"
+	})
+}
+
+func (s *stack) manifest(label response) {
+	s.t.Helper()
+	request := order{label.field("label_id"), fmt.Sprintf(`{"label_ids": [%q]}`, label.field("label_id"))}
+	s.await("the manifest is finished", func() bool { return s.send(http.MethodPost, s.url+"/v1/manifests", request).status == http.StatusCreated })
+	require.NotEmpty(s.t, s.labelField(label, "manifest_id"))
 }
 
 // testCancelledLabels upgrades with three printed labels whose orders are cancelled. Two are voided, and one of their boxes
@@ -68,34 +92,50 @@ func testCancelledLabels(t *testing.T, released string) {
 	require.Equal(t, trackingNumbers(voiding), c.listed("to_pull"))
 }
 
-// testRefusedVoids upgrades with three labels that the carrier has refused to void. The two whose orders are cancelled,
-// before or after the refusal, must stay out of waves. The third may ship.
+// testRefusedVoids upgrades with five labels that the carrier has refused to void. The two whose orders are cancelled,
+// before or after the refusal, must stay out of waves. Of the others, only the one that has not been handed over needs a confirmation.
 func testRefusedVoids(t *testing.T, released string) {
-	sim, h := startSimulator(t, simKind), newHistory()
+	sim, h := startSimulator(t, trackedKind), newHistory()
 	s := newStack(t, released, sim.carriersFile, "WAYBILL_CONSOLE=true")
 	s.restart(released)
 	sim.refuseVoids.Store(true)
 	cancelledBefore, cancelledAfter, kept := s.buyVersion(1, 1), s.buyVersion(2, 1), s.buyVersion(3, 1)
+	manifested, scanned := s.buyVersion(4, 1), s.buyVersion(5, 1)
+	s.manifest(manifested)
+	s.scan(sim, scanned)
 	s.cancelOrder(cancelledBefore)
-	for _, label := range []response{cancelledAfter, kept} {
+	for _, label := range []response{cancelledAfter, kept, manifested, scanned} {
 		s.send(http.MethodDelete, s.url+label.location, order{})
 		s.awaitVoidState(label, "refused")
 	}
 	s.cancelOrder(cancelledAfter)
 	for _, label := range []response{cancelledBefore, cancelledAfter, kept} {
 		s.awaitVoidState(label, "refused")
+		s.await("the label is tracked", func() bool { return s.scanState(label) == "not_scanned" })
 		h.read(s, label.location, intentPath(label))
 	}
 
-	s.upgrade()
+	s.switchTo(current) // The release's worker refreshes the lists once more.
+	s.awaitTrue(`NOT EXISTS (SELECT FROM stale_marks)`)
+	s.restart(current)
 	h.requireUnchanged(s)
+	c := s.signIn()
+	s.await("the label is listed", func() bool { return len(c.listed("unconfirmed")) > 0 })
+	require.Equal(t, trackingNumbers(kept), c.listed("unconfirmed"))
+	require.Equal(t, "[void_refused]", s.labelField(kept, "needs_confirmation"))
+	for _, label := range []response{manifested, scanned} {
+		require.NotContains(t, s.get(s.url+label.location).body, "needs_confirmation")
+	}
 	for _, label := range []response{cancelledBefore, cancelledAfter} {
 		require.Equal(t, "[cancelled]", s.labelField(label, "do_not_ship"))
 	}
 	replacement := s.buyVersion(1, 2)
 	require.Equal(t, replacement.field("label_id"), s.labelField(cancelledBefore, "replaced_by"))
-	require.ElementsMatch(t, trackingNumbers(kept, replacement), s.signIn().nextWave())
-	require.Len(t, sim.Entries(), 4, "four charges and no void")
+	require.ElementsMatch(t, trackingNumbers(manifested, replacement), c.nextWave())
+	c.submit(http.StatusOK, "/labels/confirm", "item="+kept.field("intent_id"))
+	require.Equal(t, trackingNumbers(kept), c.nextWave())
+	require.Len(t, sim.charged(), 6)
+	require.Len(t, sim.Entries(), 6, "no void")
 }
 
 // testConfirmations upgrades with a confirmed and an unconfirmed label for each reason to ask for a confirmation.

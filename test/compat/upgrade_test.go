@@ -160,7 +160,7 @@ var addedFields = []*regexp.Regexp{
 	regexp.MustCompile(`,"status":"(active|voiding|voided|discarded)"|,"service_name":"\w+"|,"copies":1\b`),
 	regexp.MustCompile(`,"tracking_url":"[^"]+"`),
 	regexp.MustCompile(`,"(do_not_ship|needs_confirmation)":\[[^]]+\]|,"(replaced_by|cancelled_by)":"[^"]+"`),
-	regexp.MustCompile(`,"return":true`),
+	regexp.MustCompile(`,"(return|held_by_operator)":true`),
 	// The current simulator declares these options, which an earlier release stores but does not offer.
 	regexp.MustCompile(`,"dangerous_goods","dry_ice","alcohol","return_address"`),
 }
