@@ -123,7 +123,8 @@ CREATE TABLE public.archived_orders (
     carrier_label_id text,
     currency text,
     discarded text,
-    other_payer boolean
+    other_payer boolean,
+    nothing_to_refund boolean
 );
 
 CREATE TABLE public.label_tracking (
@@ -2289,18 +2290,21 @@ CREATE VIEW public.all_labels AS
     SELECT label_id, intent_id, lost_no, caller_id COLLATE "C", created_by_key COLLATE "C", order_id, order_text, shop, parcel_no, label_version,
         pieces, reference, carrier, account, tracking_no, carrier_label_id, cost_cents, currency, bought_at, voided_at,
         discarded, test_mode, billed_on_use,
-        CASE WHEN voided_at IS NOT NULL THEN (
-            SELECT least(t.scanned_at, t.scan_recorded_at) FROM label_tracking AS t WHERE t.label_id = l.label_id AND t.scan_recorded_at IS NOT NULL
+        CASE WHEN voided_at IS NOT NULL THEN coalesce(
+            (SELECT least(t.scanned_at, t.scan_recorded_at) FROM label_tracking AS t WHERE t.label_id = l.label_id AND t.scan_recorded_at IS NOT NULL),
+            CASE WHEN void_code = 'nothing_to_refund' THEN timestamptz 'infinity' END
         ) END AS void_scanned_at,
         false AS archived,
         CASE WHEN billed_on_use THEN (
             SELECT i.other_payer OR i.request ->> 'billing' IS NOT NULL FROM label_intents AS i WHERE i.intent_id = l.intent_id
-        ) END IS TRUE AS other_payer
+        ) END IS TRUE AS other_payer,
+        voided_at IS NOT NULL AND void_code = 'nothing_to_refund' AS nothing_to_refund
     FROM labels AS l
     UNION ALL
     SELECT label_id, intent_id, lost_no, caller_id, idem_key, order_id, order_text, shop, parcel_no, label_version,
         label_pieces, reference, carrier, account, tracking_no, carrier_label_id, cost_cents, currency, bought_at, voided_at,
-        discarded, test_mode, billed_on_use, void_scanned_at, true, other_payer IS TRUE
+        discarded, test_mode, billed_on_use, void_scanned_at, true, other_payer IS TRUE,
+        (nothing_to_refund OR void_scanned_at = 'infinity') IS TRUE
     FROM archived_orders WHERE label_id IS NOT NULL;
 
 CREATE VIEW public.all_manifest_labels AS

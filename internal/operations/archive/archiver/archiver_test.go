@@ -257,3 +257,26 @@ func TestOtherPayerSurvivesErasureAndArchiving(t *testing.T) {
 	require.Equal(t, 4, archivetest.Run(t, archivetest.New(t, db, t.TempDir())))
 	check()
 }
+
+func TestNothingToRefundSurvivesArchiving(t *testing.T) {
+	t.Parallel()
+	// Orders 1 and 2 have nothing to refund, and order 3 is an ordinary void. Only order 2 was scanned.
+	db := seed(t, testdb.New(t), 1, 3)
+	testdb.Exec(t, db, testdb.InsertLabels(`label_intents AS i`, testdb.Columns{
+		"void_state": "'voided'", "voided_at": "'2025-01-05Z'", "void_code": "CASE WHEN order_id <= 2 THEN 'nothing_to_refund' ELSE '' END",
+	})+`;
+		INSERT INTO label_tracking (label_id, carrier, caller_id, ship_date, ships_at, rank, state, scanned_at, scan_recorded_at)
+		SELECT label_id, carrier, caller_id, voided_at, voided_at, 1, 'scanned', voided_at, voided_at FROM labels WHERE order_id = 2`)
+	check := func(nothingToRefund ...bool) {
+		t.Helper()
+		require.Equal(t, nothingToRefund, testdb.Value[[]bool](t, db, `SELECT array_agg(nothing_to_refund ORDER BY order_id) FROM all_labels`))
+		require.Equal(t, []int64{2}, testdb.Value[[]int64](t, db, `SELECT array_agg(order_id) FROM all_labels WHERE void_scanned_at < now()`))
+	}
+	check(true, true, false)
+	require.Equal(t, 3, archivetest.Run(t, archivetest.New(t, db, t.TempDir())))
+	check(true, true, false)
+
+	// The archiver of 0.6.0 writes every column but this one. The scanned label then counts as any other that was used after its void.
+	testdb.Exec(t, db, `UPDATE archived_orders SET nothing_to_refund = NULL`)
+	check(true, false, false)
+}

@@ -179,17 +179,17 @@ func replaceOrders(ctx context.Context, tx pgx.Tx, f archive.File, ids []uuid.UU
 			INSERT INTO archived_orders (
 				file_id, row_no, intent_id, created_at, caller_id, idem_key, order_id, order_text, shop, parcel_no, label_version, pieces, reference,
 				end_reason, lost_no, label_id, carrier, account, tracking_no, carrier_label_id, cost_cents, currency, bought_at, voided_at,
-				void_scanned_at, discarded, test_mode, billed_on_use, label_pieces, other_payer
+				void_scanned_at, discarded, test_mode, billed_on_use, label_pieces, other_payer, nothing_to_refund
 			)
 			SELECT $2, t.n - 1, i.intent_id, i.created_at, i.caller_id, i.idem_key, i.order_id, i.order_text, i.shop, i.parcel_no, i.label_version, i.pieces, i.reference,
 				i.end_reason, lost_no, l.label_id, l.carrier, l.account, l.tracking_no, l.carrier_label_id, l.cost_cents, l.currency, l.bought_at, l.voided_at,
-				l.void_scanned_at, l.discarded, l.test_mode, l.billed_on_use, l.pieces, l.other_payer
+				l.void_scanned_at, l.discarded, l.test_mode, l.billed_on_use, l.pieces, l.other_payer, l.nothing_to_refund
 			FROM unnest($1::uuid[]) WITH ORDINALITY AS t (intent_id, n)
 			CROSS JOIN LATERAL (SELECT * FROM label_intents AS i WHERE i.intent_id = t.intent_id LIMIT 1) AS i
 			CROSS JOIN LATERAL (SELECT 0 UNION ALL SELECT lost_no FROM labels WHERE intent_id = i.intent_id AND lost_no > 0) AS numbers (lost_no)
 			LEFT JOIN LATERAL (
 				SELECT label_id, carrier, account, tracking_no, carrier_label_id, cost_cents, currency, bought_at, voided_at, void_scanned_at,
-					discarded, test_mode, billed_on_use, pieces, other_payer
+					discarded, test_mode, billed_on_use, pieces, other_payer, nothing_to_refund
 				FROM all_labels AS l WHERE l.intent_id = i.intent_id AND l.lost_no = numbers.lost_no AND NOT l.archived LIMIT 1
 			) AS l ON true
 			RETURNING carrier, account, greatest(bought_at, voided_at) AS changed_at
