@@ -39,7 +39,7 @@ func (p *posting) reaches(charge *posting) bool {
 // charges of the piece that the credit names, the overcharge of the whole shipment, and then all charges.
 func ownPieceFirst(credit *posting, open []*posting) [][]*posting {
 	l := credit.label
-	if l != nil && l.free() { // A refund is for the charge that awaits it, and must not release that charge's repeat.
+	if l != nil && l.refundable() { // A refund is for the charge that awaits it, and must not release that charge's repeat.
 		return [][]*posting{filter(open, func(p *posting) bool { return !p.isRepeat }), open}
 	}
 	if l == nil || l.Pieces == "" {

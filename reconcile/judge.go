@@ -165,7 +165,8 @@ func (g Group) isOnlyEvidence(c *Charge) bool {
 
 // postLabel posts the lines of one label.
 func (a *audit) postLabel(l *Label, charges []*Charge, contested bool) {
-	if l.free() {
+	// A charge for a label with nothing to refund needs review, even if the label was scanned.
+	if l.free() || l.NothingToRefund && slices.ContainsFunc(charges, func(c *Charge) bool { return c.Amount.Cents > 0 }) {
 		a.stand(l, a.postVoid(l, a.checkedEntries(l, charges)))
 		return
 	}

@@ -63,10 +63,15 @@ type Label struct {
 	Resold bool
 	// OtherPayer is true if the order named another party to pay the freight.
 	OtherPayer bool
+	// NothingToRefund is true for a void label that the carrier bills only if it is scanned. No refund follows its void.
+	NothingToRefund bool
 }
 
 // free reports whether nothing is owed for the label: it is void and was not used.
 func (l *Label) free() bool { return !l.VoidedAt.IsZero() && !l.Scanned }
+
+// refundable reports whether the carrier must give back every charge for the label.
+func (l *Label) refundable() bool { return l.free() && !l.NothingToRefund }
 
 // usedAfterVoid reports whether the label was shipped although it is void. Its price is then owed.
 func (l *Label) usedAfterVoid() bool { return !l.VoidedAt.IsZero() && l.Scanned }

@@ -44,6 +44,8 @@ const (
 	OfTheInvoice       Reason = "belongs_to_the_invoice"
 	AboveLimit         Reason = "above_the_limit_in_the_rules"
 	CreditAboveCharges Reason = "credited_more_than_was_billed"
+
+	billedWithNothingToRefund Reason = "billed_although_the_void_had_nothing_to_refund"
 )
 
 // Why a label is in question.

@@ -94,7 +94,7 @@ func (r Rules) repeatsOfParcel(l *Label, lines []*Charge) []*repeat {
 
 // isClaimedAsVoid reports whether a charge is a billing error anyway, because it follows its label's void.
 func (s *subject) isClaimedAsVoid(c *Charge) bool {
-	return s.label.free() && classOf(c.Line) != classFee && !c.isResellerFee(s.label) && s.followsVoid(s.label, c)
+	return s.label.refundable() && classOf(c.Line) != classFee && !c.isResellerFee(s.label) && s.followsVoid(s.label, c)
 }
 
 func (s *subject) add(kind Kind, first *Charge, lines ...*Charge) *repeat {

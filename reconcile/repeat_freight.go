@@ -3,6 +3,7 @@ package reconcile
 import (
 	"slices"
 
+	"waybill/carrier"
 	"waybill/reconcile/invoice"
 )
 
@@ -44,6 +45,9 @@ func billedTwiceID(e *entry) string {
 
 // firstEntry is [primaryEntry], unless that only copies lines from an earlier invoice, whose further charges may well be owed.
 func (s *subject) firstEntry(entries []*entry) *entry {
+	if s.label.NothingToRefund { // No price is expected, so a later charge is the repeat even if it equals the cost.
+		return primaryEntry(entries, carrier.Money{})
+	}
 	primary := primaryEntry(entries, s.label.Cost)
 	for _, e := range entries[:max(slices.Index(entries, primary), 0)] {
 		copied := includes(e.price(), primary.price()) && !includes(primary.price(), filter(e.price(), func(c *Charge) bool { return !isFreight(c) }))

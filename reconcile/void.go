@@ -36,6 +36,9 @@ func (a *audit) postVoid(l *Label, entries []*entry) func() LabelState {
 // aboutVoidCharge explains a charge for a void label. One that was made before the void is approved
 // for the grace period, in which its credit should arrive.
 func (a *audit) aboutVoidCharge(l *Label, lines []*Charge) Finding {
+	if l.NothingToRefund { // This carrier bills only after a scan, so the parcel was probably shipped.
+		return aboutLines(VoidedLabelScanned, Warning, billedWithNothingToRefund, lines).nothingExpected()
+	}
 	voided := invoice.DateOf(l.VoidedAt, a.Zone)
 	if a.followsVoid(l, lines[0]) {
 		return aboutLines(BilledVoided, Error, InvoicedAfterVoid, lines).nothingExpected()

@@ -100,6 +100,7 @@ func (e *evaluation) labelsToBill(ctx context.Context) iter.Seq2[reconcile.Label
 		columns.Read(`CASE WHEN l.pieces > 1 THEN (
 			SELECT string_agg(p.tracking_no, ' ' ORDER BY p.piece_no) FROM label_pieces p WHERE p.label_id = l.label_id AND p.piece_no > 1
 		) ELSE '' END`, &l.Pieces),
+		columns.Read("l.nothing_to_refund AND l.voided_at < @end", &l.NothingToRefund),
 		columns.Read("(l.void_scanned_at < @end) IS TRUE", &l.Scanned))
 	return stream(ctx, e, "labels", `
 		SELECT `+selected.SQL()+`

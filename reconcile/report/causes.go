@@ -73,6 +73,7 @@ var groupAdvice = map[reconcile.ReviewGroup]string{ //nolint:gosec // G101: a cr
 	"billed_no_label":       "Acknowledge these parcels if they were shipped outside Waybill, and dispute any that are not yours.",
 	"small_differences":     "Check your contract for a new rate or surcharge, and dispute it if you did not agree to it.",
 	"never_billed":          "Check for a missing invoice, void the labels that were not used, and write off the rest.",
+	"voided_label_scanned":  "Find out why these voided labels were used. Acknowledge the parcels that were shipped, and dispute the charges for any others.",
 	"invoice_level_charge":  "These fees are above their limit, so check them against your contract.",
 	"tax_or_duty":           "These amounts are above their limit, so check them against the shipments' documents.",
 }

@@ -68,6 +68,8 @@ var reasonAdvice = map[reconcile.Reason]string{
 	reconcile.BeforeSince: "No action needed. The parcel was shipped before Waybill's first day.",
 	reconcile.CreditAboveCharges: "The carrier credited more than it billed for this label. If the credit is also for other parcels, " +
 		"allocate the rest to their findings. Otherwise check for a missing invoice.",
+	"billed_although_the_void_had_nothing_to_refund": "This carrier bills a label only after a scan, so the parcel was probably shipped despite its void. " +
+		"If it was shipped, acknowledge the finding to approve the charge. Otherwise dispute it.",
 }
 
 var guides = map[reconcile.Kind]guide{
@@ -166,8 +168,9 @@ var guides = map[reconcile.Kind]guide{
 		claim:  "Charged for a label that we never received or used",
 	},
 	reconcile.VoidedLabelScanned: {
-		title:  "Voided label was shipped",
+		title:  "Voided label was shipped or billed",
 		action: "The carrier scanned the parcel, so its price is owed and is not claimed. Find out why a voided label was used.",
+		claim:  "Charged for a label that was cancelled",
 	},
 	reconcile.TaxOrDuty: {
 		title:  "Tax and duty",
