@@ -65,6 +65,7 @@ var findingKinds = map[string][]string{
 	"no label":                 {"billed_no_label"},
 	"charged after void":       {"billed_voided"},
 	"void not credited":        {"void_credit_missing"},
+	"void without refund":      {"voided_label_scanned"},
 	"small differences":        {"small_differences"},
 	"correction":               {"adjustment"},
 	"later address_correction": {"late_adjustment", "adjustment"},

@@ -81,8 +81,12 @@ func (w *waybill) insertPurchases(purchases []purchase) {
 
 func (w *waybill) voidLabel(b *balance) {
 	w.t.Helper()
-	testdb.Exec(w.t, w.pool, `UPDATE labels SET void_state = 'voided', voided_at = $2 WHERE tracking_no = $1`,
-		b.tracking, b.label.voided.at(b.label.hour+1, w.zone))
+	var code string
+	if b.label.nothingToRefund {
+		code = "nothing_to_refund"
+	}
+	testdb.Exec(w.t, w.pool, `UPDATE labels SET void_state = 'voided', voided_at = $2, void_code = $3 WHERE tracking_no = $1`,
+		b.tracking, b.label.voided.at(b.label.hour+1, w.zone), code)
 }
 
 // invoiceCSV prints an invoice in the neutral format.

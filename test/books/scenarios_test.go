@@ -29,6 +29,7 @@ var scenarios = []scenario{
 	{(*generator).repeatedDuty, false},
 	{(*generator).largeDuty, false},
 	{(*generator).foreignDuty, false},
+	{(*generator).voidedWithoutRefund, false},
 }
 
 func (g *generator) billedCorrectly(b *balance) {
@@ -88,6 +89,14 @@ func (g *generator) voidedAfterCharge(b *balance) {
 func (g *generator) voidedOnPurchase(b *balance) {
 	b.label.voided = b.label.bought
 	g.maybeCredit(g.freight(b, 0), b.label.cost)
+}
+
+// voidedWithoutRefund is a void at a carrier that bills on a scan. Most of these labels are billed anyway, before or after the void.
+func (g *generator) voidedWithoutRefund(b *balance) {
+	b.label.voided, b.label.nothingToRefund = b.label.bought+g.dayIn(0, 15), true
+	if !g.oneIn(3) {
+		g.maybeCredit(g.freight(b, 0), b.label.cost)
+	}
 }
 
 func (g *generator) foreignParcel(b *balance) {

@@ -176,6 +176,8 @@ func judge(l *line, lines []*line, asOf day) (reason string, net int64) {
 		return "duty without label", l.net
 	case b.label == nil:
 		return "no label", l.net
+	case b.label.voided.by(asOf) && b.label.nothingToRefund:
+		return "void without refund", l.net
 	case b.label.voided.by(asOf):
 		if l.invoice.date > b.label.voided || l.invoice.date == b.label.voided && !b.account.prepaid {
 			return "charged after void", l.net

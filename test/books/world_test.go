@@ -86,7 +86,8 @@ type label struct {
 	cost            int64
 	pieces          int // 0 for a single parcel
 	bought, voided  day
-	hour            int // of the purchase; a void is an hour later
+	hour            int  // of the purchase; a void is an hour later
+	nothingToRefund bool // the carrier bills the label only after a scan
 	writtenOff      day
 	writtenOffCents int64 // unbilled at the time
 }
