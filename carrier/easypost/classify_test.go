@@ -119,7 +119,7 @@ func TestJudgeVoid(t *testing.T) {
 		"Submitted":     {jsonAnswer(200, body(`"submitted"`)), carrier.Voided, ""},
 		"Refunded":      {jsonAnswer(200, body(`"refunded"`)), carrier.Voided, ""},
 		"Rejected":      {jsonAnswer(200, body(`"rejected"`)), carrier.VoidRefused, "rejected"},
-		"NotApplicable": {jsonAnswer(200, body(`"not_applicable"`)), carrier.VoidRefused, "not_applicable"},
+		"NotApplicable": {jsonAnswer(200, body(`"not_applicable"`)), carrier.Voided, carrier.CodeNothingToRefund},
 		"NoState":       {jsonAnswer(200, body(`null`)), carrier.VoidUnknown, carrierhttp.CodeMalformed},
 		"OtherWord":     {jsonAnswer(200, body(`"ok"`)), carrier.VoidUnknown, carrierhttp.CodeMalformed},
 		"OtherShipment": {jsonAnswer(200, `{"id": "shp_2", "refund_status": "submitted"}`), carrier.VoidUnknown, carrierhttp.CodeMalformed},
@@ -133,7 +133,8 @@ func TestJudgeVoid(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			v := judgeVoid(tt.answer, "shp_1")
+			request := carrier.VoidRequest{LabelID: "shp_1"}
+			v := tt.answer.ConcludeVoid(request, readVoid(tt.answer, request))
 			require.Equal(t, tt.want, v.State)
 			require.Equal(t, tt.code, v.Code)
 		})

@@ -84,10 +84,12 @@ func FuzzVoid(f *testing.F) {
 	seedAnswers(f)
 	f.Fuzz(func(t *testing.T, status int, contentType string, body []byte, whole bool) {
 		answer := adaptertest.Response(status, contentType, body, whole)
-		v := judgeVoid(answer, "shp_1")
+		request := carrier.VoidRequest{LabelID: "shp_1"}
+		v := answer.ConcludeVoid(request, readVoid(answer, request))
 		carriertest.RequireSafe(t, v.Code, v.Message)
 		said := text(members(body)["refund_status"])
-		if v.State == carrier.Voided && (status != 200 || !whole || !answer.IsJSON() || said != "submitted" && said != "refunded") {
+		voided := said == "submitted" || said == "refunded" || said == "not_applicable" && v.Code == carrier.CodeNothingToRefund
+		if v.State == carrier.Voided && (status != 200 || !whole || !answer.IsJSON() || !voided) {
 			t.Fatalf("%d %q is taken for voided", status, body)
 		}
 	})

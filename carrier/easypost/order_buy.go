@@ -101,9 +101,14 @@ func (a *Adapter) refundOrder(ctx context.Context, r carrier.VoidRequest) carrie
 		return carrierhttp.VoidUnknown(codeNotSold, "the carrier shows no purchased piece in the order")
 	}
 	live := slices.DeleteFunc(o.sold(), func(s shipment) bool { return givenBack(s.RefundStatus) })
+	// A used piece goes first, so that its refusal leaves the other pieces valid.
+	if i := slices.IndexFunc(live, shipment.used); i > 0 {
+		live[0], live[i] = live[i], live[0]
+	}
 	begun, result := len(live) < len(o.sold()), carrier.VoidResult{State: carrier.Voided}
 	for _, s := range live {
 		switch piece := a.refund(ctx, carrier.VoidRequest{LabelID: s.ID, Age: r.Age, Shipment: r.Shipment}); {
+		case piece.Code == carrier.CodeNothingToRefund: // The piece is still valid, so the order can still be refused as a whole.
 		case piece.State == carrier.Voided:
 			begun = true
 		case piece.State == carrier.VoidUnknown, !begun:
@@ -112,6 +117,9 @@ func (a *Adapter) refundOrder(ctx context.Context, r carrier.VoidRequest) carrie
 			// The shipment is neither void nor usable, so the void stays open.
 			result = carrierhttp.VoidUnknown(carrierhttp.CodePartlyVoided, "only some pieces are refunded; the carrier refused "+s.ID+" with "+piece.Code)
 		}
+	}
+	if !begun {
+		result.Code = carrier.CodeNothingToRefund
 	}
 	return result
 }

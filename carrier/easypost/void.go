@@ -4,8 +4,9 @@ import (
 	"cmp"
 	"context"
 	"net/http"
-	"strings"
 	"time"
+
+	"github.com/tidwall/gjson"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
@@ -27,6 +28,9 @@ const refundSettles = 20 * time.Minute
 // the carrier has taken the label back and checks for weeks (USPS 15 days and more) whether it was
 // used. Whoever voids wants to know whether the parcel needs another label, and it does. Whether the
 // money came back is for the invoice to say, where a charge without a credit becomes a finding.
+//
+// The status not_applicable does not count. Such a label is still valid at the carrier, and a lookup could not say that
+// no refund follows. A repeated void gets the same status again.
 func givenBack(refundStatus string) bool {
 	return refundStatus == refundSubmitted || refundStatus == refundRefunded
 }
@@ -51,48 +55,53 @@ func (a *Adapter) refund(ctx context.Context, r carrier.VoidRequest) carrier.Voi
 	if err != nil {
 		return carrierhttp.VoidFailed(err)
 	}
-	result := answer.ConcludeVoid(r, judgeVoid(answer, r.LabelID))
-	if result.Code == refundRejected && r.Age > 0 && r.Age < refundSettles {
-		retry := carrierhttp.VoidUnknown(refundRejected, "the refund of a new label was rejected and will be requested again")
-		retry.RetryAfter = refundSettles / 4
-		return retry
-	}
+	result := answer.ConcludeVoid(r, readVoid(answer, r))
 	if result.State != carrier.VoidRefused || answer.Status == http.StatusOK {
 		return result
 	}
 	// The refusal stands unless the shipment shows a refund, or an account fault keeps us from reading it.
 	answer, err = a.client.Get(ctx, nil, "shipments", r.LabelID)
-	if shown := answer.ConcludeVoid(r, judgeVoid(answer, r.LabelID)); err == nil && (shown.State == carrier.Voided || shown.AccountFault != "") {
+	report := readVoid(answer, r)
+	if shown := answer.ConcludeVoid(r, report); err == nil && (report.Voided || shown.AccountFault != "") {
 		return shown
 	}
 	return result
 }
 
-// judgeVoid reads the shipment that a refund is answered with.
-func judgeVoid(answer carrierhttp.Answer, id string) carrier.VoidResult {
+// readVoid reads the shipment that a refund is answered with.
+func readVoid(answer carrierhttp.Answer, r carrier.VoidRequest) carrierhttp.VoidReport {
 	if answer.Status != http.StatusOK {
-		code := carrier.Sanitise(readComplaint(answer).Code)
-		if fault := accountFault(carrier.Result{Outcome: classify(answer.Status, code).outcome, Code: code}); fault != "" {
-			return carrierhttp.VoidAccountFault(code, fault)
+		code := readComplaint(answer).Code
+		refusal := answer.Status == http.StatusBadRequest || answer.Status == http.StatusNotFound || answer.Status == http.StatusUnprocessableEntity
+		return carrierhttp.VoidReport{
+			Code: cmp.Or(code, answer.Code()), Refused: refusal && code != "",
+			Fault: accountFault(carrier.Result{Outcome: classify(answer.Status, code).outcome, Code: code}),
 		}
-		switch answer.Status {
-		case http.StatusBadRequest, http.StatusNotFound, http.StatusUnprocessableEntity:
-			if code != "" && !strings.HasSuffix(code, ".NO_RESPONSE") && !strings.HasSuffix(code, ".TIMED_OUT") {
-				return carrier.VoidResult{State: carrier.VoidRefused, Code: code, Message: "the carrier refuses the refund"}
-			}
-		}
-		return carrierhttp.VoidUnknown(cmp.Or(code, answer.Code()), "")
 	}
 	var s shipment
-	if !answer.Decode(&s) || s.ID != id {
-		return carrierhttp.VoidUnknown(carrierhttp.CodeMalformed, "the carrier's response is not the shipment")
+	switch {
+	case !answer.Decode(&s) || s.ID != r.LabelID:
+		return carrierhttp.VoidReport{Code: carrierhttp.CodeMalformed, Message: "the carrier's response is not the shipment"}
+	case givenBack(s.RefundStatus):
+		return carrierhttp.VoidReport{Voided: true}
+	case s.RefundStatus == refundNotApplicable:
+		return carrierhttp.VoidReport{Code: refundNotApplicable, NothingToRefund: true, Used: s.used()}
+	case s.RefundStatus != refundRejected:
+		return carrierhttp.VoidReport{Code: carrierhttp.CodeMalformed, Message: "the carrier does not say what became of the refund"}
+	case r.Age > 0 && r.Age < refundSettles && !s.used():
+		return carrierhttp.VoidReport{
+			Code: refundRejected, Message: "the refund of a new label was rejected and will be requested again", RetryAfter: refundSettles / 4,
+		}
 	}
-	switch s.RefundStatus {
-	case refundSubmitted, refundRefunded:
-		return carrier.VoidResult{State: carrier.Voided}
-	case refundRejected, refundNotApplicable:
-		return carrier.VoidResult{State: carrier.VoidRefused, Code: s.RefundStatus, Message: "the carrier gives nothing back"}
-	default:
-		return carrierhttp.VoidUnknown(carrierhttp.CodeMalformed, "the carrier does not say what became of the refund")
+	return carrierhttp.VoidReport{Code: refundRejected, Refused: true}
+}
+
+// used reports whether the shipment's status or tracker shows that the carrier has had the parcel. It applies the rules of
+// tracking, so the scan of a form does not count.
+func (s shipment) used() bool {
+	tracked := readTracker(gjson.ParseBytes(s.Tracker))
+	if kind := trackerStatuses.Kind(s.Status.Value); kind.Physical() && !tracked.Summary.Kind.Physical() {
+		tracked.Summary = carrier.Event{Kind: kind}
 	}
+	return tracked.Scanned()
 }

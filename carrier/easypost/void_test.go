@@ -14,17 +14,19 @@ func TestRefusedVoidIsLookedAt(t *testing.T) {
 	t.Parallel()
 	const refund, show = "POST /shipments/shp_1/refund", "GET /shipments/shp_1"
 	submitted := strings.Replace(sold, `"refund_status": null`, `"refund_status": "submitted"`, 1)
+	notApplicable := strings.Replace(submitted, "submitted", "not_applicable", 1)
 	for name, tt := range map[string]struct {
 		answers map[string]string
 		want    carrier.VoidState
 		asked   int
 	}{
-		"Submitted":           {map[string]string{refund: submitted}, carrier.Voided, 1},
-		"RefusedButSubmitted": {map[string]string{refund: "status 422", show: submitted}, carrier.Voided, 2},
-		"RefusedAndKept":      {map[string]string{refund: "status 422", show: sold}, carrier.VoidRefused, 2},
-		"RefusedAndNotShown":  {map[string]string{refund: "status 422", show: "status 500"}, carrier.VoidRefused, 2},
-		"NoSuchShipment":      {nil, carrier.VoidRefused, 2},
-		"ServerError":         {map[string]string{refund: "status 500", show: submitted}, carrier.VoidUnknown, 1},
+		"Submitted":               {map[string]string{refund: submitted}, carrier.Voided, 1},
+		"RefusedButSubmitted":     {map[string]string{refund: "status 422", show: submitted}, carrier.Voided, 2},
+		"RefusedAndKept":          {map[string]string{refund: "status 422", show: sold}, carrier.VoidRefused, 2},
+		"RefusedAndNotApplicable": {map[string]string{refund: "status 422", show: notApplicable}, carrier.VoidRefused, 2},
+		"RefusedAndNotShown":      {map[string]string{refund: "status 422", show: "status 500"}, carrier.VoidRefused, 2},
+		"NoSuchShipment":          {nil, carrier.VoidRefused, 2},
+		"ServerError":             {map[string]string{refund: "status 500", show: submitted}, carrier.VoidUnknown, 1},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

@@ -123,6 +123,9 @@ type shipment struct {
 	SelectedRate *rate         `json:"selected_rate"`
 	RefundStatus string        `json:"refund_status"`
 
+	Status  carrierhttp.Optional[string] `json:"status"`
+	Tracker jsontext.Value               `json:"tracker"`
+
 	Mode  carrierhttp.Optional[string] `json:"mode"`
 	Forms wireForms                    `json:"forms"`
 	Fees  carrierhttp.Optional[[]fee]  `json:"fees"`

@@ -86,7 +86,7 @@ func TestMessageHoldsNoPersonalData(t *testing.T) {
 
 func TestJudgeVoid(t *testing.T) {
 	t.Parallel()
-	adaptertest.RunVoids(t, judgeVoid, map[string]adaptertest.Void{
+	adaptertest.RunVoids(t, readVoid, map[string]adaptertest.Void{
 		"Cancelled":    {answer(200, `{"meta": {"request_id": "r"}, "success": {"message": "Shipment successfully cancelled"}}`), carrier.Voided},
 		"SuccessIsNot": {answer(200, `{"success": null}`), carrier.VoidUnknown},
 		"ErrorInside":  {answer(200, `{"success": {}, "error": {"code": "api_error"}}`), carrier.VoidUnknown},

@@ -95,7 +95,7 @@ func FuzzVoid(f *testing.F) {
 	seedAnswers(f)
 	f.Fuzz(func(t *testing.T, status int, contentType string, body []byte, whole bool) {
 		a := adaptertest.Response(status, contentType, body, whole)
-		r := judgeVoid(a)
+		r := a.ConcludeVoid(carrier.VoidRequest{}, readVoid(a))
 		carriertest.RequireSafe(t, r.Code, r.Message)
 		var said struct {
 			Success map[string]any `json:"success"`

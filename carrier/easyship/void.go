@@ -21,40 +21,40 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 	if err != nil {
 		return carrierhttp.VoidFailed(err)
 	}
-	result := answer.ConcludeVoid(r, judgeVoid(answer))
+	result := answer.ConcludeVoid(r, readVoid(answer))
 	if result.State != carrier.VoidRefused {
 		return result
 	}
 	s, err := a.get(ctx, r.LabelID)
-	if err == nil && s.cancelled() {
-		return carrier.VoidResult{State: carrier.Voided}
-	}
-	if _, fault := errors.AsType[*carrier.AccountError](err); fault {
+	switch _, fault := errors.AsType[*carrier.AccountError](err); {
+	case fault:
 		return carrierhttp.VoidFailed(err)
+	case err == nil && s.cancelled():
+		return answer.ConcludeVoid(r, carrierhttp.VoidReport{Voided: true})
+	case err == nil && s.State == "generating":
+		return answer.ConcludeVoid(r, carrierhttp.VoidReport{Code: result.Code, Message: "the label can be voided once it is generated"})
 	}
 	return result
 }
 
-// judgeVoid: a refusal is documented with 400, 404 and 422, always with a code.
-func judgeVoid(a carrierhttp.Answer) carrier.VoidResult {
+// readVoid reads the response to a cancellation. A refusal is documented with 400, 404 and 422, always with a code.
+func readVoid(a carrierhttp.Answer) carrierhttp.VoidReport {
 	var v struct {
 		Success jsontext.Value `json:"success"`
 	}
 	c := readComplaint(a)
-	code := cmp.Or(carrier.Sanitise(c.Code), a.Code())
+	report := carrierhttp.VoidReport{Code: cmp.Or(c.Code, a.Code())}
 	switch a.Status {
 	case http.StatusOK:
 		if a.Decode(&v) && v.Success.Kind() == '{' && c.Code == "" {
-			return carrier.VoidResult{State: carrier.Voided}
+			return carrierhttp.VoidReport{Voided: true}
 		}
-		return carrierhttp.VoidUnknown(carrierhttp.CodeMalformed, "the carrier's response is not readable")
+		return carrierhttp.UnreadableVoid()
 	case http.StatusBadRequest, http.StatusNotFound, http.StatusUnprocessableEntity:
+		report.Refused = c.Code != "" && c.Code != "api_error"
 		if carrierhttp.MentionsFunds(a.Reason(carrier.Shipment{})) {
-			return carrierhttp.VoidAccountFault(code, carrier.OutOfFunds)
-		}
-		if c.Code != "" && c.Code != "api_error" {
-			return carrierhttp.VoidRefused(code)
+			report.Fault = carrier.OutOfFunds
 		}
 	}
-	return carrierhttp.VoidUnanswered(code)
+	return report
 }

@@ -69,7 +69,7 @@ func TestMessageHoldsNoPersonalData(t *testing.T) {
 
 func TestJudgeVoid(t *testing.T) {
 	t.Parallel()
-	adaptertest.RunVoids(t, judgeVoid, map[string]adaptertest.Void{
+	adaptertest.RunVoids(t, readVoid, map[string]adaptertest.Void{
 		"Cancelled":     {answer(200, `{"output": {"cancelledShipment": true, "cancelledHistory": true, "successMessage": "Success"}}`), carrier.Voided},
 		"Before":        {answer(200, `{"output": {"cancelledShipment": false, "cancelledHistory": true, "message": "It is already in a deleted state."}}`), carrier.Voided},
 		"HistoryOnly":   {answer(200, `{"output": {"cancelledShipment": false, "cancelledHistory": true}}`), carrier.VoidUnknown},

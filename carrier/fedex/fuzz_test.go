@@ -83,11 +83,12 @@ func FuzzVoid(f *testing.F) {
 	seedAnswers(f)
 	f.Fuzz(func(t *testing.T, status int, contentType string, body []byte, whole bool) {
 		a := adaptertest.Response(status, contentType, body, whole)
-		r := judgeVoid(a)
+		r := a.ConcludeVoid(carrier.VoidRequest{}, readVoid(a))
 		carriertest.RequireSafe(t, r.Code, r.Message)
 		gone := string(at(body, "output", "cancelledShipment")) == "true" ||
 			string(at(body, "output", "cancelledHistory")) == "true" && len(at(body, "output", "message")) > 0
-		if r.State == carrier.Voided && (!whole || !a.IsJSON() || status != 200 || !gone) {
+		coded := slices.ContainsFunc(readErrors(a), func(e complaint) bool { return slices.Contains(cancelledCodes, e.Code) })
+		if r.State == carrier.Voided && (!whole || !a.IsJSON() || !coded && (status != 200 || !gone)) {
 			t.Fatalf("%d %q is taken for %s", status, body, r.State)
 		}
 	})

@@ -3,7 +3,7 @@ package fedex
 import (
 	"context"
 	"net/http"
-	"regexp"
+	"slices"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
@@ -22,20 +22,21 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 	if err != nil {
 		return carrierhttp.VoidFailed(err)
 	}
-	result := judgeVoid(answer)
+	result := answer.ConcludeVoid(r, readVoid(answer))
 	if result.State == carrier.VoidRefused && r.Test && a.Sandbox() {
 		return carrierhttp.VoidOfTestLabel()
 	}
-	return answer.ConcludeVoid(r, result)
+	return result
 }
 
-// alreadyCancelled matches the message with which FedEx confirms an earlier cancellation.
-var alreadyCancelled = regexp.MustCompile(`(?i)\balready (in a |been )?(deleted|cancell?ed)\b`)
+// cancelledCodes are the errors with which FedEx reports that the shipment is cancelled.
+var cancelledCodes = []string{
+	"MASTERTRACKINGID.TRACKINGNUMBER.CANCELLED", "CANCELSHIPMENT.TRACKINGNUMBER.DELETED", "SHIPMENT.CANCELEDWITHOUTPICKUP.SUCCESS",
+}
 
-// judgeVoid reports Voided only if FedEx says that the shipment is cancelled, because a replacement may
+// readVoid reports a void only if FedEx says that the shipment is cancelled, because a replacement may
 // be bought next. cancelledHistory alone says only that it was deleted from the shipping history.
-// A refusal of the account leaves the void open, so that it is sent again.
-func judgeVoid(a carrierhttp.Answer) carrier.VoidResult {
+func readVoid(a carrierhttp.Answer) carrierhttp.VoidReport {
 	var v struct {
 		Errors complaints `json:"errors"`
 		Output struct {
@@ -45,22 +46,26 @@ func judgeVoid(a carrierhttp.Answer) carrier.VoidResult {
 		} `json:"output"`
 	}
 	if !a.Decode(&v) {
-		return carrierhttp.VoidUnknown(carrierhttp.CodeMalformed, "the carrier's response is not readable")
+		return carrierhttp.UnreadableVoid()
 	}
 	found, out := readErrors(a), v.Output
 	success := a.Status == http.StatusOK && len(v.Errors) == 0 && out.Shipment != nil
-	rejected := classify(a.Status, found) == carrier.Rejected
+	report := carrierhttp.VoidReport{Code: found.code(a.Status)}
 	switch {
-	case success && (*out.Shipment || out.History && alreadyCancelled.MatchString(out.Message)):
-		return carrier.VoidResult{State: carrier.Voided}
+	case success && *out.Shipment:
+		return carrierhttp.VoidReport{Voided: true}
+	case success && out.History && carrierhttp.MentionsEarlierVoid(out.Message):
+		return carrierhttp.VoidReport{AlreadyVoid: true}
 	case success && out.History:
-		return carrierhttp.VoidUnanswered("not_confirmed")
+		report.Code = "not_confirmed"
 	case success:
-		return carrierhttp.VoidRefused("not_cancelled")
-	case rejected && found.fault() != "":
-		return carrierhttp.VoidAccountFault(found.code(a.Status), found.fault())
-	case rejected, a.Status == http.StatusNotFound && found.first().Code == codeNotFound:
-		return carrierhttp.VoidRefused(found.code(a.Status))
+		report.Code, report.Refused = "not_cancelled", true
+	case slices.ContainsFunc(found, func(e complaint) bool { return slices.Contains(cancelledCodes, e.Code) }):
+		report.AlreadyVoid = true
+	case classify(a.Status, found) == carrier.Rejected:
+		report.Refused, report.Fault = true, found.fault()
+	case a.Status == http.StatusNotFound && found.first().Code == codeNotFound:
+		report.Refused = true
 	}
-	return carrierhttp.VoidUnanswered(found.code(a.Status))
+	return report
 }

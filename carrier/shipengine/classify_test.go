@@ -143,7 +143,7 @@ func TestJudgeVoid(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			v := judgeVoid(tt.answer)
+			v := tt.answer.ConcludeVoid(carrier.VoidRequest{}, readVoid(tt.answer))
 			require.Equal(t, tt.want, v.State)
 			require.Equal(t, tt.code, v.Code)
 		})

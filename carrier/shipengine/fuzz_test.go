@@ -109,11 +109,11 @@ func FuzzVoid(f *testing.F) {
 	seedAnswers(f)
 	f.Fuzz(func(t *testing.T, status int, contentType string, body []byte, whole bool) {
 		answer := adaptertest.Response(status, contentType, body, whole)
-		v := judgeVoid(answer)
+		v := answer.ConcludeVoid(carrier.VoidRequest{}, readVoid(answer))
 		carriertest.RequireSafe(t, v.Code, v.Message)
 		said := members(body)
-		voided := string(said["approved"]) == "true" || string(said["approved"]) == "false" && text(said["reason_code"]) == "label_already_voided"
-		if v.State == carrier.Voided && (status != 200 || !whole || !answer.IsJSON() || !voided) {
+		voided := status == 200 && string(said["approved"]) == "true" || string(said["approved"]) == "false" && text(said["reason_code"]) == "label_already_voided"
+		if v.State == carrier.Voided && (!whole || !answer.IsJSON() || !voided) {
 			t.Fatalf("%d %q is taken for voided", status, body)
 		}
 	})

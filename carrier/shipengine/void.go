@@ -24,33 +24,27 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 	if err != nil {
 		return carrierhttp.VoidFailed(err)
 	}
-	return answer.ConcludeVoid(r, judgeVoid(answer))
+	return answer.ConcludeVoid(r, readVoid(answer))
 }
 
-func judgeVoid(answer carrierhttp.Answer) carrier.VoidResult {
-	if answer.Status != http.StatusOK {
-		c := readErrors(answer)
-		result := c.result(carrier.Purchase{}, answer)
-		switch {
-		case result.AccountFault != "":
-			return carrierhttp.VoidAccountFault(result.Code, result.AccountFault)
-		case answer.Status == http.StatusNotFound && len(c) > 0:
-			return carrierhttp.VoidRefused(result.Code)
-		}
-		return carrierhttp.VoidUnanswered(result.Code)
-	}
+func readVoid(answer carrierhttp.Answer) carrierhttp.VoidReport {
 	var v struct {
 		// Approved is a pointer because an answer without it is no refusal.
 		Approved   *bool  `json:"approved"`
 		ReasonCode string `json:"reason_code"`
 	}
-	if !answer.Decode(&v) || v.Approved == nil {
-		return carrierhttp.VoidUnknown(carrierhttp.CodeMalformed, "the carrier's response is not readable")
-	}
+	decided := answer.Decode(&v) && v.Approved != nil
 	switch {
-	case *v.Approved, v.ReasonCode == reasonAlreadyVoided:
-		return carrier.VoidResult{State: carrier.Voided}
-	default:
-		return carrierhttp.VoidRefused(cmp.Or(v.ReasonCode, "not_approved"))
+	case decided && !*v.Approved && v.ReasonCode == reasonAlreadyVoided:
+		return carrierhttp.VoidReport{AlreadyVoid: true}
+	case answer.Status != http.StatusOK:
+		c := readErrors(answer)
+		result := c.result(carrier.Purchase{}, answer)
+		return carrierhttp.VoidReport{Code: result.Code, Fault: result.AccountFault, Refused: answer.Status == http.StatusNotFound && len(c) > 0}
+	case !decided:
+		return carrierhttp.UnreadableVoid()
+	case *v.Approved:
+		return carrierhttp.VoidReport{Voided: true}
 	}
+	return carrierhttp.VoidReport{Code: cmp.Or(v.ReasonCode, "not_approved"), Refused: true}
 }

@@ -13,7 +13,7 @@ import (
 // The codes of UPS's error appendix that are not about the order.
 var (
 	// unknownCodes are UPS's own failures, and 120021, which says that the shipment already exists.
-	unknownCodes = []string{"20001", "20003", "120001", "120021", "190001", "250050", "300000"}
+	unknownCodes = []string{"20001", "20003", "120001", "120021", "190001", "190002", "250050", "300000"}
 	accountCode  = regexp.MustCompile(`^(25000\d|120100|120113|12012[12]|120415)$`)
 	paymentCode  = regexp.MustCompile(`^12040[2-8]$|^12041[234]$`)
 )

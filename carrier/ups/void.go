@@ -44,15 +44,14 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 	refusal := judgeRefusal(carrier.Shipment{}, answer)
 	tooEarly := refusal.Code == codeNotVoidable && r.Age > 0 && r.Age < voidLag
 	success := answer.Status == http.StatusOK && answer.Decode(&body) && clean(body.Response.Summary.Status.Code) == "1"
+	report := carrierhttp.VoidReport{Code: refusal.Code, Refused: refusal.Outcome == carrier.Rejected && !tooEarly}
 	switch {
 	case success && slices.ContainsFunc(body.Response.Packages, voidedPackage.live):
-		return carrierhttp.VoidUnknown(carrierhttp.CodePartlyVoided, "UPS has voided only some pieces of the shipment")
-	case success, refusal.Outcome == carrier.Rejected && refusal.Code == codeAlreadyVoided:
-		return carrier.VoidResult{State: carrier.Voided}
+		report = carrierhttp.VoidReport{Code: carrierhttp.CodePartlyVoided, Message: "UPS has voided only some pieces of the shipment"}
+	case success, refusal.Code == codeAlreadyVoided:
+		report = carrierhttp.VoidReport{Voided: success, AlreadyVoid: !success}
 	case refusal.Code == codeNotVoidable && r.Test && a.Sandbox():
 		return carrierhttp.VoidOfTestLabel()
-	case refusal.Outcome == carrier.Rejected && !tooEarly:
-		return answer.ConcludeVoid(r, carrierhttp.VoidRefused(refusal.Code))
 	}
-	return answer.ConcludeVoid(r, carrierhttp.VoidUnanswered(refusal.Code))
+	return answer.ConcludeVoid(r, report)
 }

@@ -61,7 +61,7 @@ func TestMessageHoldsNoPersonalData(t *testing.T) {
 func TestJudgeVoid(t *testing.T) {
 	t.Parallel()
 	const badRequest = `{"error": {"code": "400", "message": "Bad Request", "errors": [{"title": "Bad Request", "detail": "%"}]}}`
-	judgeLabel92 := func(a carrierhttp.Answer) carrier.VoidResult { return judgeVoid(a, "92") }
+	judgeLabel92 := func(a carrierhttp.Answer) carrierhttp.VoidReport { return readVoid(a, "92") }
 	adaptertest.RunVoids(t, judgeLabel92, map[string]adaptertest.Void{
 		"Cancelled":      {answer(200, `{"trackingNumber": "92", "status": "CANCELED"}`), carrier.Voided},
 		"Disputed":       {answer(200, `{"trackingNumber": "92", "status": "DISPUTED", "disputeId": "103789"}`), carrier.Voided},

@@ -104,9 +104,10 @@ func FuzzVoid(f *testing.F) {
 	seedAnswers(f)
 	f.Fuzz(func(t *testing.T, status int, contentType string, body []byte, whole bool) {
 		a := adaptertest.Response(status, contentType, body, whole)
-		r := judgeVoid(a, "9205590006662200704797")
+		r := a.ConcludeVoid(carrier.VoidRequest{}, readVoid(a, "9205590006662200704797"))
 		carriertest.RequireSafe(t, r.Code, r.Message)
-		if r.State != carrier.VoidUnknown && (!whole || !a.IsJSON() || status != 200 && status != 400) {
+		c, _ := readComplaint(a)
+		if r.State != carrier.VoidUnknown && (!whole || !a.IsJSON() || status != 200 && status != 400 && !c.has(cancelledCodes)) {
 			t.Fatalf("%d %q is taken for %s", status, body, r.State)
 		}
 	})

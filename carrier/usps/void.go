@@ -3,7 +3,6 @@ package usps
 import (
 	"context"
 	"net/http"
-	"regexp"
 	"strings"
 
 	"waybill/carrier"
@@ -29,7 +28,7 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 	if answer.Status == http.StatusServiceUnavailable && r.Test && a.Sandbox() {
 		return carrierhttp.VoidOfTestLabel()
 	}
-	return answer.ConcludeVoid(r, judgeVoid(answer, trackingNo))
+	return answer.ConcludeVoid(r, readVoid(answer, trackingNo))
 }
 
 // The states of a cancellation (second-hand).
@@ -43,26 +42,23 @@ var cancelledCodes = []string{"160186", "160363", "160364"}
 
 const codeWrongLabel = "wrong_label"
 
-func judgeVoid(a carrierhttp.Answer, trackingNo string) carrier.VoidResult {
-	if a.Status == http.StatusOK {
-		return judgeCancelled(a, trackingNo)
-	}
+func readVoid(a carrierhttp.Answer, trackingNo string) carrierhttp.VoidReport {
 	c, documented := readComplaint(a)
+	refused := a.Status == http.StatusBadRequest && documented && !c.has(transientCodes)
 	switch {
-	case a.Status != http.StatusBadRequest || !documented || c.has(transientCodes) || c.fault() != "":
-		result := carrierhttp.VoidUnanswered(c.code(a.Status))
-		result.AccountFault = c.fault()
-		return result
-	case c.has([]string{codeOnScanForm}):
-		return carrierhttp.VoidUnknown(codeOnScanForm, "the label is on a SCAN form: its refund can be requested once USPS has processed the form")
-	case c.has(cancelledCodes), alreadyAsked.MatchString(c.message()):
-		return carrier.VoidResult{State: carrier.Voided, Code: c.code(a.Status)}
-	default:
-		return carrierhttp.VoidRefused(c.code(a.Status))
+	case a.Status == http.StatusOK && !c.has(cancelledCodes):
+		return readCancelled(a, trackingNo)
+	case refused && c.has([]string{codeOnScanForm}):
+		return carrierhttp.VoidReport{Code: codeOnScanForm, Message: "the label is on a SCAN form: its refund can be requested once USPS has processed the form"}
+	}
+	return carrierhttp.VoidReport{
+		Code: c.code(a.Status), Fault: c.fault(), Refused: refused,
+		// No code is known for "A refund request for this order has already been submitted today".
+		AlreadyVoid: c.has(cancelledCodes) || refused && carrierhttp.MentionsEarlierVoid(c.message()),
 	}
 }
 
-func judgeCancelled(a carrierhttp.Answer, trackingNo string) carrier.VoidResult {
+func readCancelled(a carrierhttp.Answer, trackingNo string) carrierhttp.VoidReport {
 	var v struct {
 		TrackingNo string `json:"trackingNumber"`
 		Status     string `json:"status"`
@@ -71,19 +67,13 @@ func judgeCancelled(a carrierhttp.Answer, trackingNo string) carrier.VoidResult 
 	switch {
 	case !a.Decode(&v):
 	case v.TrackingNo != "" && v.TrackingNo != trackingNo:
-		return carrierhttp.VoidUnknown(codeWrongLabel, "the carrier's response is about another label")
+		return carrierhttp.VoidReport{Code: codeWrongLabel, Message: "the carrier's response is about another label"}
 	case v.Status == statusCanceled:
-		return carrier.VoidResult{State: carrier.Voided, Code: statusCanceled}
+		return carrierhttp.VoidReport{Voided: true, Code: statusCanceled}
 	case v.Status == statusDisputed && digits.MatchString(v.DisputeID):
-		return carrier.VoidResult{State: carrier.Voided, Code: statusDisputed, Message: "refund asked for, dispute " + v.DisputeID}
+		return carrierhttp.VoidReport{Voided: true, Code: statusDisputed, Message: "refund asked for, dispute " + v.DisputeID}
 	case v.Status == statusDisputed:
-		return carrier.VoidResult{State: carrier.Voided, Code: statusDisputed, Message: "refund asked for"}
+		return carrierhttp.VoidReport{Voided: true, Code: statusDisputed, Message: "refund asked for"}
 	}
-	return carrierhttp.VoidUnknown(carrierhttp.CodeMalformed, "the carrier's response is not readable")
+	return carrierhttp.UnreadableVoid()
 }
-
-// alreadyAsked finds the refusal of a second cancellation. Where USPS sends no code for it, its
-// words decide (second-hand: "A refund request for this order has already been submitted today"; the
-// other is inferred from the state's name). A label that was used already is refused too, and is not void.
-// Should the words change, the void is refused, and a person looks.
-var alreadyAsked = regexp.MustCompile(`(?i)\brefund request\b.*\balready been submitted\b|\balready (been )?cancell?ed\b`)

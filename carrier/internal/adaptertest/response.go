@@ -87,12 +87,12 @@ type Void = struct {
 	State    carrier.VoidState
 }
 
-// RunVoids checks how classify interprets each response, and that no message repeats the name "Ada".
-func RunVoids(t *testing.T, classify func(carrierhttp.Answer) carrier.VoidResult, cases map[string]Void) {
+// RunVoids checks the result of each response as read reports it, and that no message repeats the name "Ada".
+func RunVoids(t *testing.T, read func(carrierhttp.Answer) carrierhttp.VoidReport, cases map[string]Void) {
 	for name, tt := range cases {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			got := classify(tt.Response)
+			got := tt.Response.ConcludeVoid(carrier.VoidRequest{}, read(tt.Response))
 			require.Equal(t, tt.State, got.State)
 			require.NotContains(t, got.Message, "Ada")
 		})

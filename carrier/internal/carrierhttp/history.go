@@ -63,6 +63,9 @@ func Scans(histories []carrier.History, err error) ([]carrier.Scan, error) {
 	return scans, nil
 }
 
+// Scanned reports whether the result shows that the carrier has had the parcel.
+func (r TrackingResult) Scanned() bool { return r.history().Scan().State == carrier.Scanned }
+
 func dated(e carrier.Event) bool { return !e.At.IsZero() }
 
 // suggestsMovement reports whether the summary concerns more than the label.

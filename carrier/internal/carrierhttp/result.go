@@ -119,18 +119,6 @@ func (a Answer) Conclude(r carrier.Result, sandbox bool, understood ...string) c
 	return a.Refusal(r)
 }
 
-// ConcludeVoid adds the account fault that the status implies to an unresolved void. It adds the carrier's reason
-// to an unsuccessful void only if the request has the shipment, which is needed to redact it.
-func (a Answer) ConcludeVoid(request carrier.VoidRequest, r carrier.VoidResult) carrier.VoidResult {
-	if r.State != carrier.Voided && request.Shipment != nil {
-		r.Message = carrier.Sanitise(join(r.Message, ": ", a.Reason(*request.Shipment)))
-	}
-	if r.State == carrier.VoidUnknown {
-		r.AccountFault, r.RetryAfter = cmp.Or(r.AccountFault, a.Fault()), a.RetryAfter()
-	}
-	return r
-}
-
 // Blocked is the result of a purchase that was not sent because an earlier step failed.
 func Blocked(err error) carrier.Result {
 	r := NotSent(err.Error())

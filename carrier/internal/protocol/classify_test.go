@@ -60,7 +60,7 @@ func TestMessageHoldsNoPersonalData(t *testing.T) {
 
 func TestJudgeVoid(t *testing.T) {
 	t.Parallel()
-	adaptertest.RunVoids(t, judgeVoid, map[string]adaptertest.Void{
+	adaptertest.RunVoids(t, readVoid, map[string]adaptertest.Void{
 		"Voided":        {jsonAnswer(200, `{"status": "voided"}`), carrier.Voided},
 		"AlreadyVoided": {jsonAnswer(200, `{"status": "refused", "code": "already_voided"}`), carrier.Voided},
 		"Refused":       {jsonAnswer(200, `{"status": "refused", "code": "in_transit", "message": "to Ada Jones"}`), carrier.VoidRefused},

@@ -117,7 +117,7 @@ func FuzzVoid(f *testing.F) {
 	seedAnswers(f)
 	f.Fuzz(func(t *testing.T, status int, contentType string, body []byte, whole bool) {
 		a := adaptertest.Response(status, contentType, body, whole)
-		r := judgeVoid(a)
+		r := a.ConcludeVoid(carrier.VoidRequest{}, readVoid(a))
 		carriertest.RequireSafe(t, r.Code, r.Message)
 		if r.State == carrier.VoidUnknown {
 			return
@@ -126,9 +126,9 @@ func FuzzVoid(f *testing.F) {
 		if !whole || !a.IsJSON() || json.Unmarshal(body, &said) != nil {
 			t.Fatalf("%q is taken for %s", body, r.State)
 		}
-		voided := status == 200 && (text(said["status"]) == "voided" ||
-			text(said["status"]) == "refused" && text(said["code"]) == "already_voided")
-		if voided != (r.State == carrier.Voided) {
+		confirmed := status == 200 && text(said["status"]) == "voided"
+		earlier := text(said["code"]) == "already_voided" // It counts unless the message says that the label was used.
+		if (confirmed || !earlier || a.UnredactedReason() == "") && (confirmed || earlier) != (r.State == carrier.Voided) {
 			t.Fatalf("%d %q is taken for %s", status, body, r.State)
 		}
 	})

@@ -32,23 +32,24 @@ func (a *Client) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidRe
 	if failed != nil {
 		return carrierhttp.VoidUnknown(failed.Code, failed.Message)
 	}
-	return answer.ConcludeVoid(r, judgeVoid(answer))
+	return answer.ConcludeVoid(r, readVoid(answer))
 }
 
-func judgeVoid(a carrierhttp.Answer) carrier.VoidResult {
+func readVoid(a carrierhttp.Answer) carrierhttp.VoidReport {
 	var v struct {
 		Status string `json:"status"`
 		Code   string `json:"code"`
 	}
-	switch err := decode(a, &v); {
-	case err != nil:
-		return carrierhttp.VoidUnknown(carrierhttp.CodeMalformed, "the carrier's response is not readable: "+err.Error())
-	case a.Status == http.StatusOK && v.Status == statusVoided,
-		a.Status == http.StatusOK && v.Status == statusRefused && v.Code == codeAlreadyVoided:
-		return carrier.VoidResult{State: carrier.Voided, Code: carrier.Sanitise(v.Code)}
-	case a.Status == http.StatusOK && v.Status == statusRefused,
-		a.Status == http.StatusNotFound && v.Code != "":
-		return carrierhttp.VoidRefused(v.Code)
+	if err := decode(a, &v); err != nil {
+		return carrierhttp.VoidReport{Code: carrierhttp.CodeMalformed, Message: "the carrier's response is not readable: " + err.Error()}
 	}
-	return carrierhttp.VoidUnanswered(v.Code)
+	voided := a.Status == http.StatusOK && v.Status == statusVoided
+	nothingToRefund := voided && v.Code == carrier.CodeNothingToRefund
+	return carrierhttp.VoidReport{
+		Code:            v.Code,
+		Voided:          voided && !nothingToRefund,
+		AlreadyVoid:     v.Code == codeAlreadyVoided,
+		NothingToRefund: nothingToRefund,
+		Refused:         a.Status == http.StatusOK && v.Status == statusRefused || a.Status == http.StatusNotFound && v.Code != "",
+	}
 }

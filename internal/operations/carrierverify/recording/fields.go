@@ -39,6 +39,7 @@ var (
 	// messageWord lists the words of carriers' messages that are kept. Adapters recognise some refusals by them.
 	messageWord = names(`a an the is are was be been has have in of for to or and not no cannot must please try again later time timed timeout out
 		temporary temporarily system currently available unavailable already deleted canceled cancelled voided refund request submitted
+		used scanned shipped picked up tendered delivered transit at this after retry busy maintenance may might if whether pickup
 		invalid valid missing required found failed error exceeds maximum minimum insufficient funds balance account payment credentials
 		address postal code state country phone number email weight dimensions service label shipment package customs date value rate rates`)
 	word = regexp.MustCompile(`[^\s.,:;()]+`)
