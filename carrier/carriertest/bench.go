@@ -39,6 +39,15 @@ const (
 	Pending           Fault = "pending"
 )
 
+// The faults of a void, besides [Refuse], which refuses it because the label has been used.
+const (
+	// UpstreamOutage asks to try again later, without a server error's status.
+	UpstreamOutage Fault = "upstream_outage"
+
+	// NothingToRefund makes the carrier bill the label only if it is scanned.
+	NothingToRefund Fault = "nothing_to_refund"
+)
+
 // Charge is one line of the carrier's account.
 type Charge struct {
 	TrackingNo string
@@ -58,6 +67,12 @@ type Bench struct {
 
 	// Fail makes the next purchase, and only that, go wrong.
 	Fail func(Fault)
+
+	// FailVoid applies a fault to the next void, and only that. If it is nil, the tests of those faults are skipped.
+	FailVoid func(Fault)
+
+	// ReportsNothingToRefund is true if the carrier has a response for [NothingToRefund]. Other carriers void the label as usual.
+	ReportsNothingToRefund bool
 
 	// Intercept sends the next purchase, and only that, to the handler instead of to the carrier.
 	Intercept func(http.Handler)
@@ -159,6 +174,9 @@ func Run(t *testing.T, setup func(t *testing.T) Bench) {
 		"FindsByKey":                         findsByKey,
 		"EndedLookupIsAnError":               endedLookup,
 		"VoidsAndVoidsAgain":                 voids,
+		"VoidStaysOpenDuringAnOutage":        voidsLater,
+		"VoidOfAUsedLabelIsRefused":          refusesVoid,
+		"VoidMayHaveNothingToRefund":         voidsWithoutRefund,
 		"VoidOfNothingIsRefused":             voidsNothing,
 		"VoidHasAKeyOnlyIfTheCarrierTakesIt": voidKey,
 		"WhatIsPreparedIsNotBought":          prepares,

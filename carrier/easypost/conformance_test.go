@@ -21,9 +21,11 @@ func TestConformance(t *testing.T) {
 
 func newBench(t *testing.T) carriertest.Bench {
 	t.Helper()
-	return simbench.New(t, simbench.Config{Mode: simserver.Lookup, Secret: secret, Now: time.Now}, shipment(), func(baseURL string) carrier.Carrier {
+	b := simbench.New(t, simbench.Config{Mode: simserver.Lookup, Secret: secret, Now: time.Now}, shipment(), func(baseURL string) carrier.Carrier {
 		return newAdapter(t, baseURL)
 	})
+	b.ReportsNothingToRefund = true
+	return b
 }
 
 func newAdapter(t *testing.T, baseURL string) *easypost.Adapter {

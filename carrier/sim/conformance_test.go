@@ -56,6 +56,7 @@ func newBench(t *testing.T, mode simserver.Mode, capabilities carrier.Capabiliti
 	b := simbench.New(t, simbench.Config{Mode: mode, Secret: secret, Now: time.Now}, shipment(), func(baseURL string) carrier.Carrier {
 		return newAdapter(t, baseURL, capabilities)
 	})
+	b.ReportsNothingToRefund = true
 	b.KeyedVoids = capabilities.Void
 	return b
 }

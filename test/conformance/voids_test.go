@@ -10,6 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/carrier/sim/simserver"
 	"waybill/test/accounts"
 )
 
@@ -206,4 +207,65 @@ func TestEasyshipVoidWaitsForALabelThatIsBeingGenerated(t *testing.T) {
 		return 422, []byte(`{"error": {"code": "invalid_content"}}`)
 	})
 	require.Equal(t, carrier.VoidUnknown, set.Adapter("easyship").Void(t.Context(), carrier.VoidRequest{LabelID: label.ID}).State)
+}
+
+func TestEasyPostOrderHasNothingToRefundUnlessAPieceIsUsed(t *testing.T) {
+	t.Parallel()
+	set := accounts.Start(t)
+	c, label := set.Adapter("easypost"), bought(t, set.Buy(t.Context(), "easypost", inPieces("easypost", 3)))
+	require.NoError(t, set.Sim.SetFaults(simserver.Faults{VoidRules: []simserver.Rule{{Fault: simserver.NothingToRefund}}}))
+	for range 2 {
+		require.Equal(t, carrier.VoidResult{State: carrier.Voided, Code: carrier.CodeNothingToRefund}, c.Void(t.Context(), carrier.VoidRequest{LabelID: label.ID}))
+	}
+	found, err := c.Find(t.Context(), carrier.Query{Reference: label.Reference})
+	require.NoError(t, err)
+	require.False(t, found[0].Voided, "a lookup cannot say that no refund follows")
+	require.Len(t, found[0].Pieces, 3)
+
+	require.NoError(t, set.Sim.Scan(label.Pieces[2].TrackingNo))
+	require.Equal(t, carrier.VoidRefused, c.Void(t.Context(), carrier.VoidRequest{LabelID: label.ID}).State)
+}
+
+func TestEasyPostOrderWithAUsedPieceStaysWhole(t *testing.T) {
+	t.Parallel()
+	set := accounts.Start(t)
+	c, label := set.Adapter("easypost"), bought(t, set.Buy(t.Context(), "easypost", inPieces("easypost", 3)))
+	used := label.Pieces[2]
+	require.NoError(t, set.Sim.Scan(used.TrackingNo))
+	set.Respond(used.ID+"/refund", http.StatusUnprocessableEntity, []byte(`{"error": {"code": "SHIPMENT.REFUND.UNAVAILABLE"}}`))
+	require.Equal(t, carrier.VoidRefused, c.Void(t.Context(), carrier.VoidRequest{LabelID: label.ID}).State)
+	found, err := c.Find(t.Context(), carrier.Query{Reference: label.Reference})
+	require.NoError(t, err)
+	require.Len(t, found[0].Pieces, 3)
+}
+
+func TestEasyPostOrderExpectsARefundIfAnyPieceGetsOne(t *testing.T) {
+	t.Parallel()
+	set := accounts.Start(t)
+	c, label := set.Adapter("easypost"), bought(t, set.Buy(t.Context(), "easypost", inPieces("easypost", 3)))
+	id := label.Pieces[2].ID
+	set.Respond(id+"/refund", http.StatusOK, fmt.Appendf(nil, `{"id": %q, "refund_status": "not_applicable"}`, id))
+	for range 2 {
+		require.Equal(t, carrier.VoidResult{State: carrier.Voided}, c.Void(t.Context(), carrier.VoidRequest{LabelID: label.ID}))
+	}
+}
+
+func TestSimulatorBillsALabelWithNothingToRefundOnlyIfItIsScanned(t *testing.T) {
+	t.Parallel()
+	set := accounts.Start(t)
+	label := bought(t, set.Buy(t.Context(), "sim", plain("sim")))
+	require.NoError(t, set.Sim.SetFaults(simserver.Faults{VoidRules: []simserver.Rule{{Fault: simserver.NothingToRefund}}}))
+	require.Equal(t, carrier.CodeNothingToRefund, set.Adapter("sim").Void(t.Context(), carrier.VoidRequest{LabelID: label.ID}).Code)
+	void := set.Sim.Entries()[1]
+	require.True(t, void.NothingToRefund)
+	require.Zero(t, void.AmountCents)
+	invoice, err := set.Sim.Invoice()
+	require.NoError(t, err)
+	require.NotContains(t, string(invoice), label.TrackingNo)
+
+	require.NoError(t, set.Sim.Scan(label.TrackingNo))
+	invoice, err = set.Sim.Invoice()
+	require.NoError(t, err)
+	require.Contains(t, string(invoice), "freight,"+label.TrackingNo)
+	require.NotContains(t, string(invoice), "void_credit")
 }

@@ -45,7 +45,7 @@ func newBench(t *testing.T, mode simserver.Mode) carriertest.Bench {
 	require.NoError(t, err)
 	require.Empty(t, declared.Ignored)
 	b.Unreachable.(*protocol.Connector).Adopt(declared)
-	b.AlwaysSendsKey = true
+	b.AlwaysSendsKey, b.ReportsNothingToRefund = true, true
 	return b
 }
 

@@ -74,6 +74,10 @@ func New(t *testing.T, cfg Config, shipment carrier.Shipment, adapter func(baseU
 			rule := simserver.Rule{Fault: simserver.Fault(f), Count: 1}
 			require.NoError(t, server.SetFaults(simserver.Faults{Rules: []simserver.Rule{rule}}))
 		},
+		FailVoid: func(f carriertest.Fault) {
+			rule := simserver.Rule{Fault: simserver.Fault(f), Count: 1}
+			require.NoError(t, server.SetFaults(simserver.Faults{VoidRules: []simserver.Rule{rule}}))
+		},
 		Intercept: func(h http.Handler) { intercept.Store(&h) },
 		Overhear:  func(tell func(*http.Request)) { overhear.Store(&tell) },
 		Charges:   func(reference string) []carriertest.Charge { return charges(server, reference) },

@@ -99,7 +99,7 @@ func (s *Server) SetFaults(f Faults) error { return s.carrier.Injector.Set(f) }
 func (s *Server) Invoice(planted ...string) ([]byte, error) {
 	c := s.carrier
 	account := invoice.Account{Carrier: c.Carrier, Number: c.Account, Currency: c.Currency}
-	return invoice.Print(account, c.Ledger.Statement(""), planted...)
+	return invoice.Print(account, c.Billable(c.Ledger.Statement("")), planted...)
 }
 
 // Drain ends all current and future hangs and delays, so that calls in flight finish. It may be called

@@ -61,5 +61,6 @@ const (
 	UnexplainedOutage = fault.UnexplainedOutage
 	PaidButFailed     = fault.PaidButFailed
 	MissingPieces     = fault.MissingPieces
+	NothingToRefund   = fault.NothingToRefund
 	Pending           = fault.Pending
 )

@@ -74,7 +74,7 @@ func (c *Carrier) makeForms(o ManifestOrder, f fault.Fault) (forms []ledger.Mani
 	for listed := range slices.Chunk(numbers, size) {
 		form := ledger.Manifest{RequestID: requestID, Dialect: o.Dialect.Name, ShipDate: o.ShipDate, TrackingNos: listed, At: c.Now().UTC()}
 		for _, no := range listed {
-			if charge, _ := c.Ledger.ByTracking(no); charge.Voided {
+			if charge, _ := c.Ledger.ByTracking(no); charge.Voided || charge.BilledOnScan {
 				form.Voided = append(form.Voided, no)
 			}
 		}

@@ -19,7 +19,7 @@ const (
 	Blind  Mode = "blind"
 )
 
-// Fault is one way for a purchase to fail. Faults do not affect lookups or voids.
+// Fault is one way for a purchase to fail. Some also apply to manifests, tracking or voids.
 type Fault string
 
 // The faults.
@@ -63,6 +63,9 @@ const (
 
 	// Pending makes a manifest, but responds that it is in progress, where the dialect can.
 	Pending Fault = "pending"
+
+	// NothingToRefund treats a void as a carrier does that bills on scan. Only EasyPost and the reference protocol have it.
+	NothingToRefund Fault = "nothing_to_refund"
 )
 
 var allFaults = []Fault{
@@ -72,6 +75,8 @@ var allFaults = []Fault{
 }
 
 var trackFaults = []Fault{RateLimited, AccountRefused, ErrorBeforeCharge, ResetBeforeCharge, HangBeforeCharge}
+
+var voidFaults = []Fault{Refuse, UpstreamOutage, NothingToRefund}
 
 // For a manifest, "charge" means the creation of its forms.
 var manifestFaults = append([]Fault{Refuse, ErrorAfterCharge, ResetAfterCharge, HangAfterCharge, MissingPieces, Pending}, trackFaults...)
@@ -120,6 +125,9 @@ type Faults struct {
 	ManifestRules []Rule `json:"manifest_rules,omitzero"`
 	TrackRules    []Rule `json:"track_rules,omitzero"`
 
+	// VoidRules apply to requests to void a live label.
+	VoidRules []Rule `json:"void_rules,omitzero"`
+
 	// FormSize splits a manifest into forms of this many parcels, where the dialect can. Zero means its default.
 	FormSize int `json:"form_size,omitzero"`
 
@@ -144,12 +152,14 @@ func (f Faults) Validate() error {
 	if f.FormSize < 0 {
 		return errors.New("form_size is negative")
 	}
-	return cmp.Or(validateRules(f.Rules, allFaults), validateRules(f.ManifestRules, manifestFaults), validateRules(f.TrackRules, trackFaults))
+	return cmp.Or(validateRules(f.Rules, allFaults), validateRules(f.ManifestRules, manifestFaults),
+		validateRules(f.TrackRules, trackFaults), validateRules(f.VoidRules, voidFaults))
 }
 
 // clone returns a copy that shares no rules.
 func (f Faults) clone() Faults {
 	f.Rules, f.ManifestRules, f.TrackRules = slices.Clone(f.Rules), slices.Clone(f.ManifestRules), slices.Clone(f.TrackRules)
+	f.VoidRules = slices.Clone(f.VoidRules)
 	return f
 }
 

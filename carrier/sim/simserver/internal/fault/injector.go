@@ -56,6 +56,9 @@ func (in *Injector) DrawManifest() Fault { return in.draw(&in.current.ManifestRu
 // DrawTrack is [Injector.Draw] for a tracking request.
 func (in *Injector) DrawTrack() Fault { return in.draw(&in.current.TrackRules) }
 
+// DrawVoid is [Injector.Draw] for a void.
+func (in *Injector) DrawVoid() Fault { return in.draw(&in.current.VoidRules) }
+
 // DrawOutage returns the outage that a request for rates gets, or "". It uses up no other rule.
 func (in *Injector) DrawOutage() Fault {
 	return in.draw(&in.current.Rules, UpstreamOutage, UnexplainedOutage)

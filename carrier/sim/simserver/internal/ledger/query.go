@@ -7,7 +7,9 @@ func (l *Ledger) index(r Record) {
 		l.byKey[r.CarrierKey] = at
 	}
 	if r.Kind == Void {
-		if charge, ok := l.byLabel[r.LabelID]; ok {
+		if charge, ok := l.byLabel[r.LabelID]; ok && r.NothingToRefund {
+			l.records[charge].BilledOnScan = true
+		} else if ok {
 			l.records[charge].Voided, l.records[charge].VoidedAt = true, r.At
 		}
 		return

@@ -36,6 +36,9 @@ type Entry struct {
 	AmountCents int64     `json:"amount_cents"`
 	Currency    string    `json:"currency"`
 	At          time.Time `json:"at"`
+
+	// NothingToRefund marks a void that refunds nothing. The label stays valid, and is billed only if it is scanned.
+	NothingToRefund bool `json:"nothing_to_refund,omitzero"`
 }
 
 // TrackingNos returns the tracking number of each piece, in order. An ordinary label has one.
@@ -57,6 +60,9 @@ type Record struct {
 	// Voided is true for a charge that a later record voids, and VoidedAt is the time of that record.
 	Voided   bool      `json:"-"`
 	VoidedAt time.Time `json:"-"`
+
+	// BilledOnScan is true, instead of Voided, for a charge whose void had nothing to refund.
+	BilledOnScan bool `json:"-"`
 }
 
 // Parcels returns each piece of a charge as a record with the piece's tracking number and weight. An ordinary

@@ -169,15 +169,27 @@ func (s *server) refund(w http.ResponseWriter, r *http.Request) {
 		notFound(w, r)
 		return
 	}
-	result := s.Void(charges[0].LabelID, "")
-	if result == core.VoidFailed {
+	s.replyToRefund(w, r, s.Void(charges[0].LabelID, ""), purchased(r, charges[0]))
+}
+
+func (s *server) replyToRefund(w http.ResponseWriter, r *http.Request, result core.VoidResult, shown shipment) {
+	switch result {
+	case core.VoidFailed:
 		failures[core.Internal](w, r)
 		return
-	}
-	shown := purchased(r, charges[0])
-	shown.RefundStatus = new("refunded")
-	if result == core.Voided {
+	case core.VoidLater: // The code is in EasyPost's list of errors. That an outage gets it is assumed.
+		refuse(w, http.StatusUnprocessableEntity, "SHIPMENT.REFUND.FAILURE", core.OutageMessage)
+		return
+	case core.VoidRefused: // Public clients quote this response.
+		refuse(w, http.StatusUnprocessableEntity, "SHIPMENT.REFUND.UNAVAILABLE", "Unable to request refund. The parcel has been shipped.")
+		return
+	case core.NothingToRefund, core.VoidBilled: // https://docs.easypost.com/docs/shipping-refund
+		shown = s.withTracker(shown)
+		shown.RefundStatus = new("not_applicable")
+	case core.Voided:
 		shown.RefundStatus = new("submitted")
+	default:
+		shown.RefundStatus = new("refunded")
 	}
 	wire.Reply(w, http.StatusOK, shown)
 }

@@ -149,7 +149,7 @@ func (s *server) purchasedOrder(r *http.Request, charge ledger.Record) order {
 		if postal {
 			parcel.AmountCents = tariff.Price(charge.Order.Service, parcel.Order.WeightG)
 		}
-		if o.Shipments[i] = withLabel(r, sh, parcel); !postal && i > 0 {
+		if o.Shipments[i] = s.withTracker(withLabel(r, sh, parcel)); !postal && i > 0 {
 			o.Shipments[i].Rates, o.Shipments[i].SelectedRate, o.Shipments[i].Fees = nil, nil, nil
 		}
 	}
@@ -186,17 +186,14 @@ func (s *server) showOrder(w http.ResponseWriter, r *http.Request) {
 func (s *server) refundPiece(w http.ResponseWriter, r *http.Request, charge ledger.Record, id string) {
 	pieces := ledger.DecodeRequest[order](charge).Shipments
 	s.mu.Lock()
-	s.refunded[id] = true
-	last := !slices.ContainsFunc(pieces, func(sh shipment) bool { return !s.refunded[sh.ID] })
-	s.mu.Unlock()
-	if last && s.Void(charge.LabelID, "") == core.VoidFailed {
-		failures[core.Internal](w, r)
-		return
+	last := !slices.ContainsFunc(pieces, func(sh shipment) bool { return sh.ID != id && !s.refunded[sh.ID] })
+	result := s.VoidPiece(charge.LabelID, last)
+	if result == core.Voided {
+		s.refunded[id] = true
+		s.Prepared.Save(refundSection, id)
 	}
-	s.Prepared.Save(refundSection, id)
-	shown := s.pieceOf(r, charge, id)
-	shown.RefundStatus = new("submitted")
-	wire.Reply(w, http.StatusOK, shown)
+	s.mu.Unlock()
+	s.replyToRefund(w, r, result, s.pieceOf(r, charge, id))
 }
 
 // idRef names an existing object.

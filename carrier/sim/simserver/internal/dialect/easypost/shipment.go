@@ -40,6 +40,7 @@ type shipment struct {
 	Fees         []fee          `json:"fees"`
 	Messages     []wire.Object  `json:"messages"`
 
+	Tracker wire.Object    `json:"tracker,omitzero"`
 	Customs jsontext.Value `json:"customs_info,omitzero"`
 	Forms   []wire.Object  `json:"forms"`
 }
@@ -245,6 +246,9 @@ func withLabel(r *http.Request, sh shipment, charge ledger.Record) shipment {
 	}
 	if charge.Voided {
 		sh.RefundStatus = new("refunded")
+	}
+	if charge.BilledOnScan {
+		sh.RefundStatus = new("not_applicable")
 	}
 	return sh
 }

@@ -40,6 +40,17 @@ func (s *server) trackers(w http.ResponseWriter, r *http.Request) {
 	wire.Reply(w, http.StatusOK, wire.Object{"trackers": wire.Page(trackers, 1, defaultPageSize), "has_more": len(trackers) > defaultPageSize})
 }
 
+// withTracker adds the tracker of a purchased shipment.
+func (s *server) withTracker(sh shipment) shipment {
+	if sh.TrackingCode == nil {
+		return sh
+	}
+	if parcel, found := s.Parcel(name, *sh.TrackingCode); found {
+		sh.Tracker = newTracker(parcel)
+	}
+	return sh
+}
+
 func newTracker(p core.Parcel) wire.Object {
 	tracker := wire.Object{"object": "Tracker", "tracking_code": p.TrackingNo, "signed_by": nil, "est_delivery_date": nil}
 	var details []wire.Object

@@ -156,6 +156,10 @@ func (s *server) cancel(w http.ResponseWriter, r *http.Request) {
 	switch s.Void(charge.LabelID, "") {
 	case core.VoidFailed:
 		failures[core.Internal](w, r)
+	case core.VoidLater: // This response and the next are assumed.
+		refuseInvalid(w, core.OutageMessage)
+	case core.VoidRefused:
+		refuseInvalid(w, core.UsedMessage)
 	case core.AlreadyVoided:
 		refuseInvalid(w, "The shipment is cancelled already.")
 	default:

@@ -174,15 +174,18 @@ func (s *server) cancel(w http.ResponseWriter, r *http.Request) {
 		refuse(w, r, http.StatusBadRequest, "SHIPMENT.USER.UNAUTHORIZED", "The shipment is not of this account.")
 		return
 	}
-	result := s.Void(charge.LabelID, "")
-	if result == core.VoidFailed {
+	switch s.Void(charge.LabelID, "") {
+	case core.VoidFailed:
 		failures[core.Internal](w, r)
-		return
+	// Public clients quote these codes from FedEx's Ship-Common-ErrorMapping.json. The status is assumed, and so is
+	// that an outage or a used label gets the first code.
+	case core.VoidLater:
+		refuse(w, r, http.StatusBadRequest, "SHIPMENT.CANCELEDWITHOUTPICKUP.FAILURE", core.OutageMessage)
+	case core.VoidRefused:
+		refuse(w, r, http.StatusBadRequest, "SHIPMENT.CANCELEDWITHOUTPICKUP.FAILURE", core.UsedMessage)
+	case core.AlreadyVoided:
+		refuse(w, r, http.StatusBadRequest, "MASTERTRACKINGID.TRACKINGNUMBER.CANCELLED", "Tracking number already cancelled.")
+	default:
+		reply(w, r, cancelResponse{CancelledShipment: true, CancelledHistory: true, Message: "Shipment is successfully cancelled"})
 	}
-	out := cancelResponse{CancelledShipment: true, CancelledHistory: true, Message: "Shipment is successfully cancelled"}
-	if result != core.Voided {
-		out.CancelledShipment = false
-		out.Message = "Shipment Delete was requested for a tracking number already in a deleted state."
-	}
-	reply(w, r, out)
 }

@@ -153,6 +153,12 @@ func (s *server) void(w http.ResponseWriter, r *http.Request) {
 		wire.Reply(w, http.StatusOK, jsontext.Value(`{"status":"voided"}`))
 	case core.AlreadyVoided:
 		wire.Reply(w, http.StatusOK, jsontext.Value(`{"status":"refused","code":"already_voided"}`))
+	case core.NothingToRefund:
+		wire.Reply(w, http.StatusOK, jsontext.Value(`{"status":"voided","code":"nothing_to_refund"}`))
+	case core.VoidRefused, core.VoidBilled:
+		wire.Reply(w, http.StatusOK, wire.Object{"status": "refused", "code": "label_used", "message": core.UsedMessage})
+	case core.VoidLater: // A connector may relay its carrier's failure as a refusal.
+		wire.Reply(w, http.StatusOK, wire.Object{"status": "refused", "code": "not_approved", "message": core.OutageMessage})
 	case core.VoidNotFound:
 		wire.Error(w, http.StatusNotFound, "not_found", "There is no such label.")
 	case core.VoidKeyMismatch:

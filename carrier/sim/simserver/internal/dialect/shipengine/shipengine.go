@@ -131,6 +131,10 @@ func (s *server) void(w http.ResponseWriter, r *http.Request) {
 	switch s.Void(charge.LabelID, "") {
 	case core.VoidFailed:
 		failures[core.Internal](w, r)
+	case core.VoidLater: // The specification lists both reason codes. That an outage gets this one is assumed.
+		wire.Reply(w, http.StatusOK, voidResponse{Message: core.OutageMessage, ReasonCode: new("unknown")})
+	case core.VoidRefused:
+		wire.Reply(w, http.StatusOK, voidResponse{Message: core.UsedMessage, ReasonCode: new("label_already_used")})
 	case core.Voided:
 		wire.Reply(w, http.StatusOK, voidResponse{Approved: true, Message: "This label has been voided."})
 	default:

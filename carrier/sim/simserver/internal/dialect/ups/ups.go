@@ -93,6 +93,10 @@ func (s *server) void(w http.ResponseWriter, r *http.Request) {
 		failures[core.Internal](w, r)
 	case core.VoidNotFound:
 		refuse(w, http.StatusBadRequest, "190102", "No shipment was found within the void period.")
+	case core.VoidLater: // This code and the next are from UPS's error appendix.
+		refuse(w, http.StatusBadRequest, "190001", "Void not available at this time")
+	case core.VoidRefused:
+		refuse(w, http.StatusBadRequest, "190103", "The Pickup Request associated with this shipment has already been completed")
 	case core.AlreadyVoided:
 		refuse(w, http.StatusBadRequest, "190117", "The shipment has already been voided.")
 	default:

@@ -69,6 +69,10 @@ func (s *server) cancel(w http.ResponseWriter, r *http.Request, charge ledger.Re
 	switch result := s.Void(charge.LabelID, ""); {
 	case result == core.VoidFailed:
 		failures[core.Internal](w, r)
+	case result == core.VoidLater: // The response is assumed.
+		refuse(w, http.StatusBadRequest, "", "", core.OutageMessage)
+	case result == core.VoidRefused: // The error inventory lists the code. That a used label gets it is assumed.
+		refuse(w, http.StatusBadRequest, "160184", "trackingNumber", "Order cannot be canceled")
 	case result != core.Voided:
 		refuse(w, http.StatusBadRequest, "", "trackingNumber",
 			"A refund request for this order has already been submitted today")
