@@ -191,8 +191,10 @@ func (c *connectorRun) voidAll(ctx context.Context) {
 		voided := p.voidAll(ctx)
 		if len(voided) > 0 && !repeated {
 			repeated = true
-			p.voidAgain(ctx, voided[0])
-			c.checkVoidShows(ctx, p, voided[0])
+			// A label with nothing to refund is still valid at the carrier, so a lookup shows it as active.
+			if p.voidAgain(ctx, voided[0]).Code != carrier.CodeNothingToRefund {
+				c.checkVoidShows(ctx, p, voided[0])
+			}
 		}
 		if p.unanswered && len(p.labels) > 0 && c.declaresKey() && !c.keyHolds && !c.lookupHolds {
 			c.report("void", Note, "a further label may exist; look for reference %s in the carrier's portal", p.reference)
@@ -200,8 +202,9 @@ func (c *connectorRun) voidAll(ctx context.Context) {
 	}
 }
 
-func (r *run) voidAgain(ctx context.Context, l carrier.Label) {
-	switch result, name := r.void(ctx, l), cmp.Or(l.TrackingNo, l.ID); {
+func (r *run) voidAgain(ctx context.Context, l carrier.Label) carrier.VoidResult {
+	result := r.void(ctx, l)
+	switch name := cmp.Or(l.TrackingNo, l.ID); {
 	case result.State == carrier.Voided:
 		r.report("void", Held, "a second void of %s succeeded too", name)
 	case result.AccountFault == carrier.Throttled:
@@ -210,4 +213,5 @@ func (r *run) voidAgain(ctx context.Context, l carrier.Label) {
 		r.report("void", Failed, "a second void of %s ended %s (%s); Waybill repeats a void after a lost response, so respond with status voided",
 			name, result.State, result.Code)
 	}
+	return result
 }

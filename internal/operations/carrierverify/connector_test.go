@@ -196,6 +196,11 @@ func TestHonestConnectors(t *testing.T) {
 			faults: byLookup, routes: rewrites(`"status":"voided","ship_to"`, `"status":"active","ship_to"`), class: carrier.ByLookup, charges: 2,
 			want: "(?s)void note a lookup still shows.*secret note .*wrong secret.*untested note .*manifests, tracking",
 		},
+		"bills on scan": {
+			faults: simserver.Faults{Mode: simserver.Lookup, VoidRules: []simserver.Rule{{Fault: simserver.NothingToRefund}}},
+			class:  carrier.ByLookup, charges: 2,
+			want: "void ok .* has nothing to refund.*\nvoid ok a second void .*\nvoid ok ", // no note about the lookup follows
+		},
 		"key in use": {routes: instead(buy, 2, 4, keyInUse), class: carrier.Keyed, charges: 2, want: "key ok"},
 		"rate limited at first": {
 			routes: instead(buy, 1, 4, rateLimited), class: carrier.Keyed, charges: 2, want: "refusal ok .*a lookup found no label",

@@ -40,6 +40,8 @@ func (r *run) checkVoid(ctx context.Context, l carrier.Label) bool {
 	result := r.void(ctx, l)
 	reason := strings.TrimSuffix(result.Code+": "+result.Message, ": ")
 	switch {
+	case result.State == carrier.Voided && result.Code == carrier.CodeNothingToRefund:
+		r.report("void", Held, "%s has nothing to refund; do not ship it, because the carrier bills it when it is scanned", name)
 	case result.State == carrier.Voided:
 		r.report("void", Held, "%s", name)
 	case r.Stateless:
