@@ -132,7 +132,11 @@ paths:
     post:
       operationId: void
       summary: Void a label with all its pieces
-      description: Requires the operation `void`. Waybill repeats a void after an error, so a second void must succeed too.
+      description: |
+        Requires the operation `void`. Waybill repeats a void after an error, so a second void must succeed too.
+
+        An operator can repeat a refused void, with the same `Idempotency-Key`. Ask the carrier again, and do not replay
+        the refusal. Never report a label as voided if the carrier says that it has been used.
       parameters:
         - $ref: "#/components/parameters/LabelID"
         - $ref: "#/components/parameters/IdempotencyKey"
@@ -143,7 +147,10 @@ paths:
             schema: {type: object}
       responses:
         "200":
-          description: The carrier's decision. A refusal with the code `already_voided` counts as success.
+          description: |
+            The carrier's decision. The code `already_voided` counts as success, in a refusal or in an error, unless the
+            message says that the label has been used. Waybill repeats the void if a refusal's code or message reports a
+            temporary failure, such as `timeout` or "try again later".
           content:
             application/json:
               schema:
@@ -151,10 +158,15 @@ paths:
                 required: [status]
                 properties:
                   status: {enum: [voided, refused]}
-                  code: {type: string, description: The reason for a refusal.}
+                  code:
+                    type: string
+                    description: |
+                      The reason for a refusal. With the status `voided`, the code `nothing_to_refund` says that the label is
+                      unused and that the carrier bills it only if it is scanned. Waybill then expects no refund. Keep such
+                      a label `active` in lookups, and give the same response to a second void while it is unused.
                   message: {type: string, description: "The carrier's explanation of a refusal. Waybill redacts it."}
         "404":
-          description: The carrier has no such label. Waybill records the void as refused.
+          description: The carrier has no such label. Waybill records the void as refused, with the same exceptions as for status 200.
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Error"}
