@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { startWaybill } from './stack.js';
-import { button, closeBrowser, download, field, inspect, link, page, problems, search, see, signIn } from './visitor.js';
+import { button, closeBrowser, download, field, inspect, link, page, problems, reloadUntil, search, see, signIn } from './visitor.js';
 
 const [HELD, REPLACED, VOIDED, SCANNED, CORRECTED, CANCELLED] = [40, 80, 41, 20, 2001, 2002];
 const ACCOUNTS = { 0: { carrier: 'fedex', service: 'FEDEX_GROUND' }, 20: { carrier: 'usps', service: 'USPS_GROUND_ADVANTAGE' } };
@@ -152,6 +152,31 @@ test('a supervisor and a support desk work through a day', async (t) => {
   }
   await printWave();
   assert.deepEqual(ordersIn(files.at(-1)).sort(), [3001, 3002]);
+
+  // The carrier refuses two voids. The cancelled parcel stays stopped, and the other waits for the supervisor.
+  await app.refuseVoids();
+  await buy(3003, 3003);
+  await printWave();
+  await buy(3004, 3004);
+  await search('D-3003');
+  await button('Cancel order').click();
+  await see('If the carrier refuses, the order stays cancelled');
+  await inspect('day-cancel');
+  await field('Reason').fill('The customer called');
+  await button('Confirm cancellation').click();
+  await see('Order cancelled. Keep its parcel back.');
+  await decide(3004, 'Void label', 'Confirm void', 'Void requested.');
+  for (const n of [3003, 3004]) {
+    await search(`D-${n}`);
+    await reloadUntil('refused the void');
+  }
+  await link('End of day').first().click();
+  assert.deepEqual(await page.locator('#to_pull code').allInnerTexts(), [trackingNos.get(3003)]);
+  assert.deepEqual(await page.locator('#unconfirmed code').allInnerTexts(), [trackingNos.get(3004)]);
+  await inspect('day-refused');
+  await page.goto(`${app.url}/orders?shop=day`);
+  await link('Print the next labels').click();
+  await see('No labels are waiting for a wave');
 
   await signIn({ url: app.url, key: app.createKey('desk', 'support') });
   await search(`Buyer${SCANNED}@example.com`);

@@ -78,6 +78,10 @@ export async function startWaybill(args, env = {}) {
       const response = await fetch(`http://${simulator}/_sim/faults`, { method: 'PUT', body: JSON.stringify({ rules: [{ fault, count: 1 }] }) });
       if (!response.ok) throw new Error(await response.text());
     },
+    async refuseVoids() {
+      const response = await fetch(`http://${simulator}/_sim/faults`, { method: 'PUT', body: JSON.stringify({ void_rules: [{ fault: 'refuse' }] }) });
+      if (!response.ok) throw new Error(await response.text());
+    },
     async charges(reference) {
       const ledger = await (await fetch(`http://${simulator}/_sim/ledger`)).text();
       return ledger.trim().split('\n').map((line) => JSON.parse(line)).filter((e) => e.kind === 'charge' && e.reference === reference);
