@@ -214,7 +214,7 @@ var guides = map[reconcile.Kind]guide{
 	},
 	reconcile.DoublePurchase: {
 		title:  "Bought twice",
-		action: "Void the unused label while the carrier still refunds it.",
+		action: "Open the order, and find out which of its labels is unused. It may be another than the one named here. Void it while the carrier still refunds it.",
 	},
 	reconcile.DoubtUnbilled: {
 		title:  "Unconfirmed purchase, never billed",
