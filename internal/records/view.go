@@ -34,6 +34,7 @@ const (
 	Voiding      View = "voiding"
 	Voided       View = "voided"
 	Unvoided     View = "unvoided"
+	VoidRefused  View = "void_refused"
 )
 
 const (
@@ -48,6 +49,7 @@ const (
 const (
 	unvoided       = bykey.VoidState + ` IN ('in_doubt', 'refused') AND (void_state || '' = 'in_doubt' OR discarded IS NOT NULL AND bought_at > now() - interval '30 days')`
 	voiding        = bykey.VoidState + ` IN ('requested', 'in_doubt')`
+	voidRefused    = bykey.VoidState + ` = 'refused' AND bought_at > now() - interval '30 days'`
 	unvoidedLabels = `labels WHERE ` + unvoided
 
 	// The intent's state has no index; unfinished intents are found through their keys.
@@ -62,6 +64,9 @@ var (
 	failureExpiry    = `least(i.created_at + ` + days(RecentDays) + `, i.finished_at + ` + days(NoLabelDays) + `)`
 	recentlyFailed   = `i.end_reason <> 'cancelled' AND ` + failureExpiry + ` > now()`
 	recentlyReplaced = `void_state <> 'voided' AND replaced_at > ` + daysAgo(RecentDays)
+
+	// replaced includes a label that the cancellation of a later version has stopped, because nobody has asked for its refund.
+	replaced = `(` + statusIs("replaced") + ` OR ` + statusIs("cancelled") + ` AND ` + shippable.CancelledBy("i") + ` IS NULL)`
 )
 
 // viewSQL has a view's condition on an intent i. At most one of the other fields says how to find those intents.
@@ -86,7 +91,7 @@ var views = map[View]viewSQL{
 	InDoubt:           {condition: statusIs("in_doubt"), unfinished: intents + ` WHERE settled_by IS NOT NULL OFFSET 0`},
 	NoLabel:           {condition: recentlyFailed + ` AND ` + statusIs("no_label"), expiry: failureExpiry},
 	ReplacementFailed: {condition: recentlyFailed + ` AND ` + statusIs("replacement_failed"), expiry: failureExpiry},
-	Replaced:          {condition: labelIs(recentlyReplaced) + ` AND ` + statusIs("replaced"), expiry: latest(`replaced_at`) + ` + ` + days(RecentDays)},
+	Replaced:          {condition: labelIs(recentlyReplaced) + ` AND ` + replaced, expiry: latest(`replaced_at`) + ` + ` + days(RecentDays)},
 	OnHold:            {condition: statusIs("on_hold"), expiry: never},
 	Unused:            {condition: statusIs("unused"), expiry: never},
 	Shipped:           {condition: statusIs("shipped"), tracking: `state = 'scanned' AND status IS DISTINCT FROM 'delivered'`},
@@ -99,6 +104,7 @@ var views = map[View]viewSQL{
 	Purchased:    {condition: `i.state = 'purchased' AND ` + labelIs(`label_id = i.label_id AND NOT `+shippable.Stopped("l"))},
 	Unsuccessful: {condition: `i.end_reason IS NOT NULL`, expiry: never},
 	Unvoided:     {condition: labelIs(unvoided), unfinished: intentsOf(`SELECT intent_id FROM ` + unvoidedLabels)},
+	VoidRefused:  {condition: labelIs(voidRefused), unfinished: intentsOf(`SELECT intent_id FROM labels WHERE ` + voidRefused)},
 	Voiding:      {condition: labelIs(voiding), unfinished: intentsOf(`SELECT intent_id FROM labels WHERE ` + voiding)},
 	Voided:       {condition: labelIs(`voided_at IS NOT NULL`), expiry: never},
 }

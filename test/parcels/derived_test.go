@@ -42,7 +42,10 @@ func (w *warehouse) checkDerived() {
 		records.NoLabel: is(records.NoLabel), records.ReplacementFailed: is(records.ReplacementFailed), records.OnHold: is(records.OnHold),
 		records.Voided: func(v *version) bool { return v.void == "voided" },
 		records.ToPull: (*version).toPull, records.Unconfirmed: (*version).unconfirmed,
-		records.Replaced: func(v *version) bool { return bought(v) && is(records.Replaced)(v) },
+		records.VoidRefused: func(v *version) bool { return v.void == "refused" },
+		records.Replaced: func(v *version) bool {
+			return bought(v) && (is(records.Replaced)(v) || is("cancelled")(v) && v.cancelledBy == "")
+		},
 	} {
 		ids, err := w.records.Find(w.t.Context(), records.Filter{View: view, Shop: shop, Account: account}, "", 1000)
 		require.NoError(w.t, err)

@@ -88,7 +88,7 @@ func (a Answer) ConcludeVoid(request carrier.VoidRequest, v VoidReport) carrier.
 	case v.Voided, v.AlreadyVoid && !used:
 		return carrier.VoidResult{State: carrier.Voided, Code: r.Code, Message: v.Message}
 	case v.NothingToRefund && !v.Used:
-		return carrier.VoidResult{State: carrier.Voided, Code: carrier.CodeNothingToRefund}
+		return carrier.VoidResult{State: carrier.Voided, Code: carrier.CodeNothingToRefund, Message: "no refund follows, because the carrier bills only scanned labels"}
 	case v.Fault != "":
 		explanation = "the carrier refused the account"
 	case transient: // The void stays open.

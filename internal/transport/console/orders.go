@@ -17,7 +17,6 @@ import (
 	"waybill/carrier/catalog"
 	"waybill/document"
 	"waybill/internal/contract/shippable"
-	"waybill/internal/operations/audit"
 	"waybill/internal/order"
 	"waybill/internal/records"
 	"waybill/outbox"
@@ -144,8 +143,16 @@ func (c *Console) showOrder(r *request) error {
 	stoppable := p.State == outbox.Purchased && !p.Archived && label.Standing.CanStopParcel() && label.VoidState != outbox.VoidVoided && !parcels[this].Scanned
 	return c.render(r, "order", "Order "+p.Parcel.Order(), data{
 		"P": &p, "This": parcels[this], "Earlier": earlier, "Later": later, "Parcels": parcels, "Label": label, "Query": r.filterQuery(),
-		"Stoppable": stoppable,
+		"Stoppable": stoppable, "Remaining": remainingLabel(earlier),
 	})
+}
+
+// remainingLabel returns the earlier version that would ship if an order without a label were cancelled, or nil.
+func remainingLabel(earlier []records.Parcel) *records.Parcel {
+	if n := len(earlier); n > 0 && !earlier[n-1].Scanned && earlier[n-1].Status != string(shippable.Cancelled) {
+		return &earlier[n-1]
+	}
+	return nil
 }
 
 func (c *Console) loadLabel(r *request, id uuid.UUID) (_ *labelView, err error) {
@@ -246,46 +253,4 @@ func (r *request) sendDocument(name string, doc carrier.Document) {
 	r.w.Header().Set("Content-Disposition", mime.FormatMediaType(disposition, map[string]string{"filename": name + "." + string(doc.Format)}))
 	r.w.Header().Set("Content-Security-Policy", "script-src 'none'; frame-ancestors 'self'")
 	_, _ = r.w.Write(doc.Content) // The browser may have gone.
-}
-
-func (c *Console) cancelOrder(r *request) (string, error) {
-	why, err := r.reason()
-	if err != nil {
-		return "", err
-	}
-	if r.field("purchased") != "" {
-		return c.stopParcel(r, why)
-	}
-	// Cancelling an order that has been corrected since the page was loaded would not stop its parcel.
-	if parcels, err := c.Lookups.Load(r.Context(), []uuid.UUID{r.pathID("id")}, false); err != nil || len(parcels) == 1 && parcels[0].Status == "replaced" {
-		return "", cmp.Or(err, fail(http.StatusConflict, "A later version has replaced this order, so nothing was cancelled. To stop the parcel, open its latest version."))
-	}
-	intent, err := c.Orders.Cancel(audit.WithReason(r.Context(), why), allCallers, r.pathID("id"), r.user.Actor)
-	switch {
-	case err != nil:
-		return "", err
-	case intent.State == outbox.Purchased:
-		return "The label had just been bought. Its void was requested.", nil
-	case intent.FinishedAt == nil:
-		return "Cancellation requested. It completes when the open carrier request is resolved.", nil
-	}
-	return "Order cancelled.", nil
-}
-
-func (c *Console) stopParcel(r *request, why string) (string, error) {
-	intent, err := c.Orders.StopParcel(audit.WithReason(r.Context(), why), r.pathID("id"), r.user.Actor)
-	if intent.LastReason == "scanned" {
-		return "Order cancelled, but the carrier already has the parcel. Its label stays valid.", err
-	}
-	return "Order cancelled. Keep its parcel back. The timeline will show the carrier's response to the void.", err
-}
-
-func (c *Console) voidLabel(r *request) (string, error) {
-	why, err := r.reason()
-	if err != nil {
-		return "", err
-	}
-	seen, _ := strconv.ParseInt(r.field("seen"), 10, 64) // No label has the revision 0.
-	_, err = c.Orders.Revise(audit.WithReason(r.Context(), why), allCallers, r.pathID("id"), outbox.Change{Void: true}, outbox.Condition{seen})
-	return "Void requested. The timeline will show the carrier's response.", err
 }

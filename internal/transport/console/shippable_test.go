@@ -40,17 +40,38 @@ func TestCancelsAPurchasedOrder(t *testing.T) {
 	second, secondLabel := v.bought("2", "TRACK2")
 	v.follow(first, second)
 	require.NotContains(t, v.get("/orders/"+first).text(), "Cancel order")
-	v.post("/orders/"+first+"/cancel", "purchased", "1", "why", "Fraud").requireStatus(t, http.StatusConflict)
+	v.post("/orders/"+first+"/cancel", "stop", first, "why", "Fraud").requireStatus(t, http.StatusConflict)
 
 	v.sees("/orders/"+second, "If the carrier refuses, the order stays cancelled", "is stopped too", "choose Cancel order instead")
-	v.does("/orders/"+second+"/cancel", "purchased", "1", "why", "Fraud")
+	v.does("/orders/"+second+"/cancel", "stop", second, "why", "Fraud")
 	require.Equal(t, "none requested", v.value(`SELECT string_agg(void_state, ' ' ORDER BY label_version) FROM labels`))
 	require.Equal(t, "Fraud", v.value(`SELECT reason FROM audit_log WHERE action = 'intent.cancel'`))
 	require.Empty(t, v.listed("/orders?view=purchased"))
 	require.Empty(t, v.listed("/orders?view=unconfirmed"))
+	require.Equal(t, []string{first}, v.listed("/orders?view=replaced"), "its refund is still to be had")
 
 	v.exec(`UPDATE labels SET void_state = 'refused' WHERE label_id = $1`, secondLabel)
+	require.Equal(t, []string{second}, v.listed("/orders?view=void_refused"))
 	require.NotContains(t, v.sees("/orders/"+second, "Repeat void", "must not leave").text(), "Cancel order")
 	v.does("/labels/"+secondLabel+"/void", "seen", v.value(`SELECT revision FROM labels WHERE label_id = $1`, secondLabel), "why", "The carrier is back")
 	require.Equal(t, []string{second}, v.listed("/orders?view=voiding"))
+}
+
+func TestCancellingAReplacementAsksAboutTheEarlierLabel(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Operator)
+	var kept []string
+	for n, situation := range []string{"doubt", "refused", "doubt", "refused"} {
+		first, _ := v.bought(strconv.Itoa(n+1), "TRACK"+strconv.Itoa(n))
+		second := v.orderIn(situation, strconv.Itoa(n+11))
+		v.follow(first, second)
+		v.sees("/orders/"+second, "Stop the parcel", "Keep version 1")
+		stop := first
+		if n < 2 {
+			stop, kept = "", append(kept, first)
+		}
+		v.does("/orders/"+second+"/cancel", "stop", stop, "why", "Fraud")
+		require.ElementsMatch(t, kept, v.listed("/orders?view=purchased"))
+	}
+	require.Len(t, v.listed("/orders?view=voiding"), 2)
 }

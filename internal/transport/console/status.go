@@ -15,7 +15,7 @@ var orderViews = []string{
 	"=All", "no_label=No label", "replacement_failed=Replacement failed", "replaced=Replaced, not voided",
 	"waiting=Waiting", "in_doubt=In doubt", "on_hold=On hold", "unused=Unused", "shipped=Shipped", "delivered=Delivered",
 	"exceptions=Delivery exception or returned", "stalled=Not moving", "voiding=Void pending", "voided=Voided", "unvoided=Void failed",
-	"to_pull=Box to pull", "unconfirmed=Needs confirmation", "purchased=Any valid label", "unsuccessful=Failed or cancelled",
+	"void_refused=Void refused", "to_pull=Box to pull", "unconfirmed=Needs confirmation", "purchased=Any valid label", "unsuccessful=Failed or cancelled",
 }
 
 func statusName(status string) string {

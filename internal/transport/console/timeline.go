@@ -186,7 +186,9 @@ func (p *parcel) addDecision(s *step) {
 // labelSteps returns the label's changes, such as holds and its first print, unless the timeline has an entry for them.
 func (p *parcel) labelSteps() (steps []step) {
 	for _, change := range p.Changes {
-		told := slices.ContainsFunc(p.Timeline, func(e outbox.TimelineEntry) bool { return e.Outcome == "void_requested" && e.At.Equal(change.At) })
+		told := slices.ContainsFunc(p.Timeline, func(e outbox.TimelineEntry) bool {
+			return (e.Outcome == "void_requested" || e.Outcome == "void_withdrawn") && e.At.Equal(change.At)
+		})
 		if title := changeTitles[change.Kind]; title != "" && !told {
 			steps = append(steps, step{TimelineEntry: outbox.TimelineEntry{At: change.At, Actor: change.Actor, Words: change.Reason}, Title: title})
 		}
