@@ -59,9 +59,9 @@ func RepairViews(db *pgxpool.Pool) func(context.Context) error {
 		if _, err := db.Exec(ctx, `
 			INSERT INTO stale_marks (id, target)
 			SELECT id, 'order_views' FROM (
-				SELECT intent_id FROM labels WHERE `+bykey.VoidState+` = 'refused' AND bought_at > `+daysAgo(RecentDays)+`
-				UNION SELECT intent_id FROM labels WHERE released_at > `+daysAgo(RecentDays)+` AND (hold_released OR void_state || '' = 'refused')
-				UNION SELECT intent_id FROM carrier_calls WHERE actor IS NOT NULL AND recorded_at > `+daysAgo(RecentDays)+` AND reason = $1
+				SELECT intent_id FROM labels WHERE `+bykey.VoidState+` = 'refused' AND bought_at > `+recentStart+`
+				UNION SELECT intent_id FROM labels WHERE released_at > `+recentStart+` AND (hold_released OR void_state || '' = 'refused')
+				UNION SELECT intent_id FROM carrier_calls WHERE actor IS NOT NULL AND recorded_at > `+recentStart+` AND reason = $1
 			) AS stopped,
 			LATERAL (SELECT * FROM label_intents WHERE intent_id = stopped.intent_id LIMIT 1) AS i,
 			LATERAL (SELECT i.intent_id UNION ALL SELECT v.intent_id FROM `+shippable.Versions("i")+`) AS versions (id)`, shippable.ParcelStopped); err != nil {
@@ -75,7 +75,7 @@ func RepairViews(db *pgxpool.Pool) func(context.Context) error {
 // catchUp brings a stored view up to date for the orders since a time.
 func (s Store) catchUp(ctx context.Context, v View, since time.Time) error {
 	if views[v].expiry != never || v == OnHold { // An upgrade gives all orders in these views a recent mark.
-		if err := s.DB.QueryRow(ctx, `SELECT `+daysAgo(RecentDays)).Scan(&since); err != nil {
+		if err := s.DB.QueryRow(ctx, `SELECT `+recentStart).Scan(&since); err != nil {
 			return err
 		}
 	}

@@ -49,7 +49,6 @@ const (
 const (
 	unvoided       = bykey.VoidState + ` IN ('in_doubt', 'refused') AND (void_state || '' = 'in_doubt' OR discarded IS NOT NULL AND bought_at > now() - interval '30 days')`
 	voiding        = bykey.VoidState + ` IN ('requested', 'in_doubt')`
-	voidRefused    = bykey.VoidState + ` = 'refused' AND bought_at > now() - interval '30 days'`
 	unvoidedLabels = `labels WHERE ` + unvoided
 
 	// The intent's state has no index; unfinished intents are found through their keys.
@@ -61,9 +60,11 @@ const (
 )
 
 var (
+	recentStart      = `now() - ` + days(RecentDays)
+	voidRefused      = bykey.VoidState + ` = 'refused' AND bought_at > ` + recentStart
 	failureExpiry    = `least(i.created_at + ` + days(RecentDays) + `, i.finished_at + ` + days(NoLabelDays) + `)`
 	recentlyFailed   = `i.end_reason <> 'cancelled' AND ` + failureExpiry + ` > now()`
-	recentlyReplaced = `void_state <> 'voided' AND replaced_at > ` + daysAgo(RecentDays)
+	recentlyReplaced = `void_state <> 'voided' AND replaced_at > ` + recentStart
 
 	// replaced includes a label that the cancellation of a later version has stopped, because nobody has asked for its refund.
 	replaced = `(` + statusIs("replaced") + ` OR ` + statusIs("cancelled") + ` AND ` + shippable.CancelledBy("i") + ` IS NULL)`
@@ -114,8 +115,6 @@ func statusIs(statuses ...string) string {
 }
 
 func days(n int) string { return `interval '` + strconv.Itoa(n) + ` days'` }
-
-func daysAgo(n int) string { return `now() - ` + days(n) }
 
 // ownLabels is a FROM item with the labels of an intent i. OFFSET 0 stops the planner from reading a whole partial index instead.
 const ownLabels = `(SELECT * FROM labels WHERE intent_id = i.intent_id OFFSET 0) AS l`

@@ -59,7 +59,9 @@ func (s *stack) scan(sim *simulator, label response) {
 func (s *stack) manifest(label response) {
 	s.t.Helper()
 	request := order{label.field("label_id"), fmt.Sprintf(`{"label_ids": [%q]}`, label.field("label_id"))}
-	s.await("the manifest is finished", func() bool { return s.send(http.MethodPost, s.url+"/v1/manifests", request).status == http.StatusCreated })
+	s.await("the manifest is finished", func() bool {
+		return s.send(http.MethodPost, s.url+"/v1/manifests", request).status == http.StatusCreated
+	})
 	require.NotEmpty(s.t, s.labelField(label, "manifest_id"))
 }
 

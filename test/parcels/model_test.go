@@ -92,7 +92,7 @@ func (v *version) sell() {
 
 func (v *version) cancel(by string) {
 	if v.everStopped = true; v.cancelledBy == "" {
-		v.cancelledBy, v.stopsParcel = by, by == "operator" && bought(v) && !(live(v) && v.scanned)
+		v.cancelledBy, v.stopsParcel = by, by == "operator" && bought(v) && (!live(v) || !v.scanned)
 	}
 	switch {
 	case v.state == "waiting":
