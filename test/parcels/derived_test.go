@@ -42,7 +42,6 @@ func (w *warehouse) checkDerived() {
 		records.NoLabel: is(records.NoLabel), records.ReplacementFailed: is(records.ReplacementFailed), records.OnHold: is(records.OnHold),
 		records.Voided: func(v *version) bool { return v.void == "voided" },
 		records.ToPull: (*version).toPull, records.Unconfirmed: (*version).unconfirmed,
-		records.VoidRefused: func(v *version) bool { return v.void == "refused" },
 		records.Replaced: func(v *version) bool {
 			return bought(v) && (is(records.Replaced)(v) || is("cancelled")(v) && v.cancelledBy == "")
 		},

@@ -46,7 +46,9 @@ func (w *warehouse) check() {
 	w.checkPrints()
 	w.checkEvents()
 	w.checkDerived()
-	for view, want := range map[records.View]func(*version) bool{"to_pull": (*version).toPull, "unconfirmed": (*version).unconfirmed} {
+	for view, want := range map[records.View]func(*version) bool{
+		"to_pull": (*version).toPull, "unconfirmed": (*version).unconfirmed, "void_refused": func(v *version) bool { return v.void == "refused" },
+	} {
 		ids, err := w.records.Find(w.t.Context(), records.Filter{View: view}, "", 1000)
 		require.NoError(w.t, err)
 		w.requireListed(string(view), ids, want)
