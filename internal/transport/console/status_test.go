@@ -107,7 +107,7 @@ func TestEveryPageAgreesOnTheStatus(t *testing.T) {
 	v.sees("/", "2 parcels whose label could not be replaced")
 	v.sees("/manifests", "2 labels could not be replaced", "6 parcels without a label", "2 parcels on hold")
 	v.sees("/", "4 parcels waiting for confirmation")
-	v.sees("/manifests", "An earlier version is on hold", "A later label was voided")
+	v.sees("/manifests", "An earlier version was put on hold", "A later label was voided")
 	for _, id := range v.listed("/orders?view=unconfirmed") {
 		v.does("/labels/confirm", "item", id)
 	}
