@@ -27,13 +27,15 @@ test-long: test-tools c-compiler python ## Run the tests in test/long-tests.txt,
 
 # Only make conformance reads the vendors' files.
 unexport VENDOR_DATA RECORDINGS
+REFUSAL_REPORTS := '^(TestVendorsPurchasesAreAccepted|TestPublicAddressesAreAccepted)$$'
 conformance: test-tools ## Scan barcodes; VENDOR_DATA=DIR checks vendors' files, RECORDINGS=DIR replays saved runs
 	scripts/need zbarimg zbar-tools pdftoppm poppler-utils
-	SCAN_BARCODES=1 RECORDINGS=$(abspath $(RECORDINGS)) VENDOR_DATA=$(abspath $(VENDOR_DATA)) $(GOTEST) ./test/conformance $(TESTFLAGS)
+	SCAN_BARCODES=1 RECORDINGS=$(abspath $(RECORDINGS)) VENDOR_DATA=$(abspath $(VENDOR_DATA)) $(GOTEST) -skip $(REFUSAL_REPORTS) ./test/conformance $(TESTFLAGS)
 ifeq ($(VENDOR_DATA),)
 	@echo 'VENDOR_DATA is not set: schemas and recordings were not checked.'
 else
 	VENDOR_DATA=$(abspath $(VENDOR_DATA)) $(GOTEST) -run '^TestRecordedPurchases$$' ./test/e2e $(TESTFLAGS)
+	VENDOR_DATA=$(abspath $(VENDOR_DATA)) go test $(GOTEST_FLAGS) -v -run $(REFUSAL_REPORTS) ./test/conformance $(TESTFLAGS)
 endif
 
 objects: test-tools seaweed ## Test document storage on a real S3 server
