@@ -37,6 +37,9 @@ type Limits struct {
 	// MaxPieces is the number of pieces in a multi-piece shipment. It is 0 if the service sells none.
 	MaxPieces int
 
+	// MaxReference is the length of a printed reference, if it is more than 30 characters.
+	MaxReference int
+
 	Address AddressLimits
 	Network Network
 
@@ -80,6 +83,9 @@ type AddressLimits struct {
 	// then holds all lines after the first, and the adapter splits it with [Address.Streets].
 	StreetLines int
 
+	// SpareLines is the number of StreetLines that are used only if the street cannot be wrapped onto the others.
+	SpareLines int
+
 	// StateIn lists the countries whose addresses need a state. It is normalised to its ISO 3166-2 code,
 	// without the country.
 	StateIn []string
@@ -104,6 +110,9 @@ type CustomsLimits struct {
 
 	// ProductIDsOptional is true if goods for consumers in the EU are accepted without product identifiers.
 	ProductIDsOptional bool
+
+	// WeightsOptional is true if the items' weights are not sent.
+	WeightsOptional bool
 }
 
 // Network is the kind of operator that delivers a service. The zero value means that it is not known.

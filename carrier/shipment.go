@@ -73,8 +73,11 @@ const (
 	// ASCII on USPS's ZPL labels.
 	Revision2 = 2
 
+	// Revision3 adds FedEx's third street line.
+	Revision3 = 3
+
 	// CurrentRevision is the newest revision that the adapters can send.
-	CurrentRevision = Revision2
+	CurrentRevision = Revision3
 )
 
 // BilledOnUse reports whether the label may legitimately never appear on the account's invoices:
@@ -184,4 +187,10 @@ type FieldError struct {
 	// Pointer is an RFC 6901 JSON pointer into the request, e.g. "/ship_to/street1".
 	Pointer string `json:"pointer"`
 	Detail  string `json:"detail"`
+
+	// Rule is set by the checks of Waybill's own adapters, and is not part of a response.
+	Rule Rule `json:"-"`
 }
+
+// Rule classifies the rule behind a [FieldError]. Its values are internal, and may change between releases.
+type Rule uint8

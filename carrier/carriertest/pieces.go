@@ -171,8 +171,8 @@ func checksPieces(t *testing.T, b Bench) {
 	RequirePointers(t, []string{"/pieces"}, b.Carrier.Check(InPieces(b.Shipment, 1)))
 
 	s := InPieces(b.Shipment, 3)
-	(*s.Pieces)[1].Dimensions = &carrier.Dimensions{Length: 9000, Width: 100, Height: 100}
-	(*s.Pieces)[2].WeightG = 90_000
+	(*s.Pieces)[1].Dimensions = &carrier.Dimensions{Length: 100_001, Width: 100, Height: 100}
+	(*s.Pieces)[2].WeightG = 1_000_001
 	(*s.Pieces)[2].InsuredValue = &carrier.Amount{Cents: 100, Currency: "XXX"}
 	var pointers []string
 	for _, problem := range b.Carrier.Check(s) {

@@ -205,7 +205,7 @@ func (c *Catalog) checkDefaults() error {
 	}
 	for _, name := range c.Names() {
 		_, _, problems := c.Normalize(name, carrier.Shipment{ShipFrom: *c.DefaultShipFrom}, "", time.Time{})
-		for _, complaint := range limits.WithoutTightened(problems) {
+		for _, complaint := range limits.WithoutRecent(problems) {
 			if member, ok := strings.CutPrefix(complaint.Pointer, "/ship_from/"); ok {
 				return fmt.Errorf("default_ship_from: %s: %s (account %q)", member, complaint.Detail, name)
 			}

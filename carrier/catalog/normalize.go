@@ -28,10 +28,14 @@ func (c *Catalog) Normalize(name string, s carrier.Shipment, orderID string, now
 	clean, changed := account.defaults.Shipment(account.carrier, s, orderID, now)
 	problems := limits.Problems(account.carrier.Check(clean))
 	if s.LookupOnly {
-		problems = limits.WithoutTightened(problems)
+		problems = limits.WithoutRecent(problems)
 	}
 	for i, p := range problems {
-		if slices.Contains(changed, p.Pointer) && strings.HasSuffix(p.Detail, " characters") && clean.Format == carrier.ZPL && account.carrier.Limits(clean).ASCIIInZPL {
+		switch {
+		case p.Rule != limits.TooLong:
+		case strings.HasSuffix(p.Pointer, "/company"):
+			problems[i].Detail += "; it was not shortened, because that might lose a number, a unit or a person's name, so move that part to street2 or name"
+		case slices.Contains(changed, p.Pointer) && clean.Format == carrier.ZPL && account.carrier.Limits(clean).ASCIIInZPL:
 			problems[i].Detail += " in ASCII, which this ZPL label needs; a letter such as ß becomes two"
 		}
 	}
@@ -44,7 +48,7 @@ func (c *Catalog) Normalize(name string, s carrier.Shipment, orderID string, now
 		today := timezone.In(now, clean.TimeZone)
 		first, last := today.Format(time.DateOnly), today.AddDate(0, 0, calendar.MaxDaysAhead).Format(time.DateOnly)
 		_, err := time.Parse(time.DateOnly, s.ShipDate)
-		problems.Unless(err == nil && first <= s.ShipDate && s.ShipDate <= last, "/ship_date", "must be a date from "+first+" to "+last)
+		problems.Unless(limits.Malformed, err == nil && first <= s.ShipDate && s.ShipDate <= last, "/ship_date", "must be a date from "+first+" to "+last)
 	}
 	return clean, changed, problems
 }

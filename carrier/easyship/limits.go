@@ -21,8 +21,9 @@ func (a *Adapter) Limits(carrier.Shipment) carrier.Limits {
 	return carrier.Limits{
 		Currency:        a.cfg.Currency,
 		Services:        a.services(),
-		MaxWeight:       150 * carrier.Kilogram,
-		MaxSide:         300 * carrier.Centimetre,
+		MaxWeight:       limits.AnyWeight,
+		MaxSide:         limits.AnySide,
+		MaxReference:    limits.MaxAnyReference, // References are not sent.
 		NeedsDimensions: true,
 		Address:         addressLimits,
 		Features:        features,

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strings"
+	"unicode/utf8"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
@@ -12,8 +13,12 @@ import (
 )
 
 var addressLimits = carrier.AddressLimits{
-	Name: 70, Company: 35, Street: 35, City: 35, State: 2, PostalCode: 10, Phone: 15, Email: 80,
+	Name: 70, Company: 35, Street: 35, StreetLines: 3, SpareLines: 1, City: 35, State: 2, PostalCode: 10, Phone: 15, Email: 80,
 	StateIn: []string{"US", "CA", "PR", "MX", "IN", "AE"}, PostalCodeIn: limits.FedExPostalCodeIn, NeedsPhone: true, DigitsOnly: true,
+}
+
+func needsThirdLine(a *carrier.Address) bool {
+	return a != nil && utf8.RuneCountInString(a.Street2) > addressLimits.Street
 }
 
 // stateCodes maps ISO 3166-2 codes, and FedEx's own, to the codes in FedEx's guide. Telangana and Ladakh
@@ -70,18 +75,20 @@ func digits(text string) string {
 }
 
 // checkPlace applies FedEx's rules for states and postal codes where they differ from the general ones.
-// An emirate is sent if it is known, but is not required.
-func checkPlace(p *limits.Problems, at string, a carrier.Address, quoteOnly bool) {
-	waive := func(pointer string) {
-		*p = slices.DeleteFunc(*p, func(e carrier.FieldError) bool { return e.Pointer == pointer })
-	}
+// FedEx's specification requires no state in these countries. A misspelled state is refused, because it cannot be sent.
+// An emirate is sent only if it is known.
+func checkPlace(p *limits.Problems, at string, a carrier.Address) {
 	if strings.TrimSpace(a.PostalCode) == "" && geo.IsCountry(a.Country) && !slices.Contains(limits.FedExPostalCodeIn, a.Country) {
-		waive(at + "/postal_code")
+		waive(p, at+"/postal_code")
 	}
-	if byPostalCode := quoteOnly && a.State == "" && a.PostalCode != ""; stateCodes[a.Country] != nil && !byPostalCode {
-		waive(at + "/state")
-		p.Unless(stateCode(a) != "" || a.Country == "AE", at+"/state", "must be the name or code of a state of the country")
+	if stateCodes[a.Country] != nil {
+		waive(p, at+"/state")
+		p.Unless(limits.Malformed, stateCode(a) != "" || a.State == "" || a.Country == "AE", at+"/state", "must be the name or code of a state of the country")
 	}
+}
+
+func waive(p *limits.Problems, pointer string) {
+	*p = slices.DeleteFunc(*p, func(e carrier.FieldError) bool { return e.Pointer == pointer })
 }
 
 // complete adds the email address, and spells the address as FedEx's guide does.

@@ -15,13 +15,14 @@ var economyFeatures = limits.Without(groundFeatures, carrier.FeatureSignature, c
 func limitEconomy(l *carrier.Limits) {
 	l.Features, l.Revision = economyFeatures, carrier.Revision1
 	l.MaxWeight, l.MaxGirthInches, l.MaxPieces = 70*carrier.Pound, 130, 0
-	l.Network = "" // The post may deliver it, also to a PO box.
+	l.Address.StreetLines, l.Address.SpareLines = 2, 0 // Its labels print only 30 characters of a line, so wrapping could hide text.
+	l.Network = ""                                     // The post may deliver it, also to a PO box.
 }
 
 func (a *Adapter) checkEconomy(s carrier.Shipment) (p limits.Problems) {
 	if s.Service == groundEconomy {
-		p.Unless(a.cfg.GroundEconomyHub != "", "/service", "needs the account's option ground_economy_hub in carriers.yaml")
-		p.Unless(geo.InContiguousStates(s.ShipFrom) && geo.InStates(s.ShipTo), "/service", "is offered only from the 48 contiguous states to the 50 states")
+		p.Unless(limits.Unsupported, a.cfg.GroundEconomyHub != "", "/service", "needs the account's option ground_economy_hub in carriers.yaml")
+		p.Unless(limits.Specified, geo.InContiguousStates(s.ShipFrom) && geo.InStates(s.ShipTo), "/service", "is offered only from the 48 contiguous states to the 50 states")
 	}
 	return p
 }

@@ -23,18 +23,18 @@ var b13aNumbers = map[string]struct {
 func checkExportFiling(p *limits.Problems, s carrier.Shipment) {
 	const at, options = "/customs/export_filing", "not_required, manually_attached, filed_electronically or summary_reporting"
 	r, f := routeOf(s), s.Customs.ExportFiling
-	p.Unless(!r.fromUS() || f.Exemption != "30.36" || r.to == "CA", at+"/exemption", "30.36 applies only to exports to Canada")
+	p.Unless(limits.Forbidden, !r.fromUS() || f.Exemption != "30.36" || r.to == "CA", at+"/exemption", "30.36 applies only to exports to Canada")
 	number, known := b13aNumbers[f.B13A]
 	switch {
 	case f.B13A == "" && f.B13ANumber == "":
 		exempt := r.from != "CA" || slices.Contains([]string{"CA", "US", "PR", "VI"}, r.to) || isDocumentOnly(s)
-		p.Unless(exempt, at+"/b13a", "is required for goods exported from Canada, except to the US: give "+options)
+		p.Unless(limits.Forbidden, exempt, at+"/b13a", "is required for goods exported from Canada, except to the US: give "+options)
 	case r.from != "CA":
-		p.Add(at+"/b13a", "applies only to exports from Canada")
+		p.Unless(limits.Unsupported, f.B13A == "not_required" && f.B13ANumber == "", at+"/b13a", "applies only to exports from Canada")
 	case !known:
-		p.Add(at+"/b13a", "must be "+options)
+		p.Add(limits.Malformed, at+"/b13a", "must be "+options)
 	default:
-		p.Unless(number.form.MatchString(f.B13ANumber), at+"/b13a_number", number.detail)
+		p.Unless(limits.Specified, number.form.MatchString(f.B13ANumber), at+"/b13a_number", number.detail)
 	}
 }
 

@@ -82,6 +82,9 @@ func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
 	if s.Service == groundEconomy {
 		limitEconomy(&l)
 	}
+	if needsThirdLine(&s.ShipFrom) || needsThirdLine(&s.ShipTo) || needsThirdLine(s.ReturnAddress) {
+		l.Revision = carrier.Revision3
+	}
 	return l
 }
 
@@ -89,20 +92,21 @@ func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
 func (a *Adapter) Check(s carrier.Shipment) []carrier.FieldError {
 	p := a.checkEconomy(s) // Its message is more useful than the list of services.
 	for _, e := range limits.Direct.Check("fedex", a.Limits(s), s) {
-		p.Add(e.Pointer, e.Detail)
+		p.Add(e.Rule, e.Pointer, e.Detail)
 	}
-	p.Unless(!isOneRate(s) || routeOf(s).within("US"), "/packaging", "asks for One Rate, which is offered only within the 50 states")
+	p.Unless(limits.Specified, !isOneRate(s) || routeOf(s).within("US"), "/packaging", "asks for One Rate, which is offered only within the 50 states")
 	if s.ReturnAddress != nil {
-		checkPlace(&p, "/return_address", *s.ReturnAddress, s.QuoteOnly)
+		checkPlace(&p, "/return_address", *s.ReturnAddress)
 	}
-	checkPlace(&p, "/ship_from", s.ShipFrom, s.QuoteOnly)
-	checkPlace(&p, "/ship_to", s.ShipTo, s.QuoteOnly)
+	checkPlace(&p, "/ship_from", s.ShipFrom)
+	checkPlace(&p, "/ship_to", s.ShipTo)
 	if b := s.Billing; b != nil {
-		p.Unless(len(b.Account) <= maxAccount, "/billing/account", "must be a FedEx account number of at most 9 digits")
+		waive(&p, "/billing/postal_code") // FedEx identifies the payer by the account alone.
+		p.Unless(limits.Forbidden, len(b.Account) <= maxAccount, "/billing/account", "must be a FedEx account number of at most 9 digits")
 	}
 	p.EachParcel(s, func(p *limits.Problems, parcel carrier.Shipment) {
 		if v := parcel.InsuredValue; v != nil {
-			p.Unless(fitsAmount(carrier.Money(*v)), "/insured_value/amount_cents", "must be less than 100,000 units of the currency")
+			p.Unless(limits.Specified, fitsAmount(carrier.Money(*v)), "/insured_value/amount_cents", "must be less than 100,000 units of the currency")
 		}
 	})
 	checkLineItems(&p, s)
@@ -115,11 +119,11 @@ func (a *Adapter) Check(s carrier.Shipment) []carrier.FieldError {
 		if s.Pieces != nil {
 			pointer, detail = "/pieces", "must not be insured for more in total than the value of the customs items"
 		}
-		p.Unless(v.Currency == goods.Currency, "/customs/currency", "must be the currency of insured_value for this carrier")
-		p.Unless(v.Currency != goods.Currency || v.Cents <= goods.Cents, pointer, detail)
+		p.Unless(limits.Specified, v.Currency == goods.Currency, "/customs/currency", "must be the currency of insured_value for this carrier")
+		p.Unless(limits.Specified, v.Currency != goods.Currency || v.Cents <= goods.Cents, pointer, detail)
 	}
 	for i, id := range s.Customs.TaxIDs {
-		p.Unless(limits.Fits(id.Number, maxTaxID), "/customs/tax_ids/"+strconv.Itoa(i)+"/number", "must be at most 18 characters")
+		p.Unless(limits.TooLong, limits.Fits(id.Number, maxTaxID), "/customs/tax_ids/"+strconv.Itoa(i)+"/number", "must be at most 18 characters")
 	}
 	checkExportFiling(&p, s)
 	return p

@@ -31,7 +31,7 @@ func runs(pieces carrier.Pieces) (lengths []int) {
 func checkLineItems(p *limits.Problems, s carrier.Shipment) {
 	if s.Pieces != nil {
 		n := len(runs(*s.Pieces))
-		p.Unless(n <= maxLineItems, "/pieces",
+		p.Unless(limits.Specified, n <= maxLineItems, "/pieces",
 			fmt.Sprintf("must have at most %d different pieces for FedEx, not %d; identical pieces count once if they are listed together", maxLineItems, n))
 	}
 }

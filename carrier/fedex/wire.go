@@ -197,7 +197,9 @@ func centimetres(nm int64) jsontext.Value { return units.Centimetre.Number(nm, 0
 func newParty(a carrier.Address) party {
 	a = carrierhttp.Trimmed(a)
 	lines := []string{a.Street1}
-	if a.Street2 != "" {
+	if needsThirdLine(&a) {
+		lines = a.Streets(addressLimits.Street)
+	} else if a.Street2 != "" {
 		lines = append(lines, a.Street2) // an empty line is refused
 	}
 	if len(a.PhoneExtension) > maxExtension {

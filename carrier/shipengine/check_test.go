@@ -8,7 +8,7 @@ import (
 	"waybill/test/adapterinput"
 )
 
-const maxWeightG, maxSideMM = 68_038, 2_743
+const maxWeightG, maxSideMM = 1_000_000, 100_000
 
 func TestCheck(t *testing.T) {
 	t.Parallel()

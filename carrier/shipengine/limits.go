@@ -47,7 +47,7 @@ func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
 	l.Address.Email, l.Address.NeedsPhone = maxEmail, l.Network == carrier.Courier && geo.CourierCountry(s.ShipFrom) != geo.CourierCountry(s.ShipTo)
 	l.Goods = limits.ShipEngine.Goods(companyOf(s), s)
 	if l.MaxPieces = carrier.MaxPieces; l.Network == carrier.Postal {
-		l.Features, l.MaxPieces = postalFeatures, 0
+		l.Features, l.MaxPieces, l.MaxReference = postalFeatures, 0, limits.MaxAnyReference
 	}
 	if s.ShipFrom.Country != s.ShipTo.Country {
 		l.Features = limits.Without(l.Features, carrier.FeatureReturn)
@@ -64,7 +64,7 @@ func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
 // Check implements [carrier.Carrier].
 func (a *Adapter) Check(s carrier.Shipment) []carrier.FieldError {
 	p := limits.ShipEngine.Check(companyOf(s), a.Limits(s), s)
-	p.Unless(packagePattern.MatchString(s.Packaging) && len(s.Packaging) <= maxPackageCode, "/packaging",
+	p.Unless(limits.Specified, packagePattern.MatchString(s.Packaging) && len(s.Packaging) <= maxPackageCode, "/packaging",
 		"must be one of the carrier's packaging codes, such as small_flat_rate_box")
 	// ShipEngine silently replaces a carrier's packaging in a multi-package shipment.
 	p.NotWithPieces(s, s.Packaging != "" && !strings.EqualFold(s.Packaging, "package"), "/packaging")

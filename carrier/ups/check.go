@@ -28,12 +28,12 @@ func (a *Adapter) Check(s carrier.Shipment) []carrier.FieldError {
 		checkPostalCode(&p, "/return_address", back.Country, back.PostalCode)
 	}
 	if s.QuoteOnly && slices.Contains(limits.NorthAmerica, s.ShipFrom.Country) {
-		p.Unless(s.ShipFrom.State != "", "/ship_from/state", "is required: UPS quotes the account's negotiated rates only with the sender's state")
+		p.Unless(limits.Specified, s.ShipFrom.State != "", "/ship_from/state", "is required: UPS quotes the account's negotiated rates only with the sender's state")
 	}
 	p.EachParcel(s, checkParcel)
 	if b := s.Billing; b != nil {
-		p.Unless(accountPattern.MatchString(b.Account), "/billing/account", "must be a UPS account number of six characters")
-		p.Unless(!s.Return || b.Payer != carrier.Recipient, "/billing/payer", "cannot be recipient for a return; omit billing to charge this account, or use third_party")
+		p.Unless(limits.Forbidden, accountPattern.MatchString(b.Account), "/billing/account", "must be a UPS account number of six characters")
+		p.Unless(limits.Forbidden, !s.Return || b.Payer != carrier.Recipient, "/billing/payer", "cannot be recipient for a return; omit billing to charge this account, or use third_party")
 		checkPostalCode(&p, "/billing", b.Country, b.PostalCode)
 	}
 	if s.Customs != nil {
@@ -58,20 +58,20 @@ var (
 func checkPostalCode(p *limits.Problems, at, country, code string) {
 	format := cmp.Or(postalFormats[country], anyPostalCode)
 	code = compact(strings.TrimSpace(code))
-	p.Unless(code == "" || format.pattern.MatchString(code), at+"/postal_code", format.detail)
+	p.Unless(limits.Specified, code == "" || format.pattern.MatchString(code), at+"/postal_code", format.detail)
 }
 
 func checkParcel(p *limits.Problems, s carrier.Shipment) {
 	checkSize(p, s)
 	if v := s.InsuredValue; v != nil && v.Currency == "USD" {
-		p.Unless(v.Cents <= maxDeclaredUSD*100, "/insured_value/amount_cents", fmt.Sprintf("must be at most %d", maxDeclaredUSD*100))
+		p.Unless(limits.Specified, v.Cents <= maxDeclaredUSD*100, "/insured_value/amount_cents", fmt.Sprintf("must be at most %d", maxDeclaredUSD*100))
 	}
 }
 
 func checkSize(p *limits.Problems, s carrier.Shipment) {
 	if s.Dimensions == nil {
 		needed := s.MaxCostCents != nil && slices.Contains([]route{{"GB", "GB"}, {"PL", "PL"}}, routeOf(s))
-		p.Unless(!needed, "/dimensions_mm", "is required with max_cost_cents: UPS quotes parcels within the UK or Poland only by their size")
+		p.Unless(limits.Specified, !needed, "/dimensions_mm", "is required with max_cost_cents: UPS quotes parcels within the UK or Poland only by their size")
 		return
 	}
 	if !isMetric(accountHolder(s)) || slices.ContainsFunc(*p, func(e carrier.FieldError) bool { return strings.HasPrefix(e.Pointer, "/dimensions_mm") }) {
@@ -80,14 +80,14 @@ func checkSize(p *limits.Problems, s carrier.Shipment) {
 	m := s.Measures()
 	sent := func(nm int64) int64 { return units.Centimetre.Steps(nm, 0) }
 	girth := 2*(sent(m.Length)+sent(m.Width)+sent(m.Height)) - sent(max(m.Length, m.Width, m.Height))
-	p.Unless(girth <= maxGirthCM, "/dimensions_mm", fmt.Sprintf("length and girth together must be at most %d centimetres", maxGirthCM))
+	p.Unless(limits.Specified, girth <= maxGirthCM, "/dimensions_mm", fmt.Sprintf("length and girth together must be at most %d centimetres", maxGirthCM))
 }
 
 func checkCustoms(p *limits.Problems, l carrier.Limits, c carrier.Customs) {
 	if c.ExportFiling.ITN != "" && l.Offers(carrier.FeatureITN) {
 		checkFiling(p, c)
 	}
-	p.Unless(wholeUnits(c) <= maxInvoiceTotal, "/customs/items", fmt.Sprintf("must be worth at most %d in total", maxInvoiceTotal))
+	p.Unless(limits.Specified, wholeUnits(c) <= maxInvoiceTotal, "/customs/items", fmt.Sprintf("must be worth at most %d in total", maxInvoiceTotal))
 	ioss := slices.DeleteFunc(slices.Clone(c.TaxIDs), func(id carrier.TaxID) bool { return id.Type != "ioss" })
-	p.Unless(len(ioss) <= 1, "/customs/tax_ids", "must have at most one IOSS number")
+	p.Unless(limits.Unsupported, len(ioss) <= 1, "/customs/tax_ids", "must have at most one IOSS number")
 }

@@ -29,11 +29,11 @@ func exporterEIN(c carrier.Customs) string {
 
 // checkFiling refuses an ITN if the order lacks something that the EEI form needs.
 func checkFiling(p *limits.Problems, c carrier.Customs) {
-	p.Unless(exporterEIN(c) != "", "/customs/tax_ids",
+	p.Unless(limits.Specified, exporterEIN(c) != "", "/customs/tax_ids",
 		"must include the sender's nine-digit EIN (party sender, type other, country US): UPS needs it with an itn")
-	p.Unless(c.Currency == "USD", "/customs/currency", "must be USD: UPS needs values in dollars with an itn")
+	p.Unless(limits.Specified, c.Currency == "USD", "/customs/currency", "must be USD: UPS needs values in dollars with an itn")
 	for i, item := range c.Items {
-		p.Unless(len(item.HSCode) == scheduleBDigits, "/customs/items/"+strconv.Itoa(i)+"/hs_code",
+		p.Unless(limits.Specified, len(item.HSCode) == scheduleBDigits, "/customs/items/"+strconv.Itoa(i)+"/hs_code",
 			"must be the ten-digit Schedule B number of the filing: UPS needs it with an itn")
 	}
 }

@@ -53,6 +53,7 @@ func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
 		MaxSide:        108 * carrier.Inch,
 		MaxGirthInches: 165,
 		MaxPieces:      maxPieces(s),
+		MaxReference:   limits.MaxUPSReference,
 		Address: carrier.AddressLimits{
 			Name: maxLine, Company: maxLine, Street: maxLine, StreetLines: 3, City: 30, State: 5, PostalCode: 10, Phone: maxPhone,
 			StateIn: statesNeeded, DigitsOnly: true, NeedsPhone: r.crossesBorder() || s.Customs != nil || s.Service == earlyAir,
@@ -63,7 +64,7 @@ func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
 		LabelSizes: limits.Only4x6,
 		Packaging:  packaging,
 		Goods:      limits.Direct.Goods("ups", s),
-		Customs:    carrier.CustomsLimits{Items: 50, TaxIDs: 3, Description: 3 * maxLine, InvoiceNo: 35},
+		Customs:    carrier.CustomsLimits{Items: 100, TaxIDs: 3, Description: 3 * maxLine, InvoiceNo: 35},
 
 		QuotesByPostalCode: true,
 	}
@@ -85,6 +86,7 @@ func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
 	}
 	if s.Customs != nil {
 		l.Address.Email = maxEmail // UPS collects duties by email, so an unusable address needs the fallback.
+		l.Customs.WeightsOptional = s.Customs.ExportFiling.ITN == ""
 	}
 	if s.Return {
 		l.Features, l.Packaging = limits.Without(features, carrier.FeatureSignature, carrier.FeatureSaturday, carrier.FeatureITN), returnPackaging

@@ -153,7 +153,7 @@ var fedexOrders = map[string]fedexOrder{
 		sent: map[string]string{fedexExport + "exportComplianceStatement": "AB1234202612000001"},
 	},
 	"B13ANoProof":   {from: fedexToronto, change: fedexFiling(carrier.ExportFiling{B13A: "filed_electronically"}), refused: "/customs/export_filing/b13a_number"},
-	"B13AFromUS":    {change: fedexFiling(carrier.ExportFiling{B13A: "not_required"}), refused: "/customs/export_filing/b13a"},
+	"B13AFromUS":    {change: fedexFiling(carrier.ExportFiling{B13A: "manually_attached"}), refused: "/customs/export_filing/b13a"},
 	"CanadaOnlyEEI": {change: fedexFiling(carrier.ExportFiling{Exemption: "30.36"}), refused: "/customs/export_filing/exemption"},
 
 	"ConsumerWithoutProductIDs": {to: fedexLyon, change: func(s *carrier.Shipment) { s.Customs.Buyer = "consumer" }},

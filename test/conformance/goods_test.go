@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -198,7 +199,7 @@ func TestARefusalGivesItsCause(t *testing.T) {
 		ordering("ups", "02", "at most 5.5 lb", iced(6)),
 		ordering("ups", "03", "any return_address", perfume, returnsToHawaii),
 		ordering("fedex", "FEDEX_GROUND", "48 contiguous states; these services accept it on this route: FEDEX_EXPRESS_SAVER,", iced(10), goesTo("AK", "99501")),
-		ordering("ups", "11", "only for domestic US parcels that start in the 50 states}", perfume, withinEurope),
+		ordering("ups", "11", "only for domestic US parcels that start in the 50 states\n", perfume, withinEurope),
 		ordering("ups", "", "loose batteries", cells),
 		ordering("ups", "92", "450 grams", perfume, weighs(100*carrier.Pound)),
 		ordering("ups", "03", "30 kg", perfume, weighs(200*carrier.Pound)),
@@ -214,7 +215,11 @@ func TestARefusalGivesItsCause(t *testing.T) {
 	} {
 		set := o.start(t)
 		s, _ := o.normalized(set)
-		require.Contains(t, fmt.Sprint(set.Adapter(o.kind()).Check(s)), o.sent)
+		var details strings.Builder
+		for _, problem := range set.Adapter(o.kind()).Check(s) {
+			fmt.Fprintln(&details, problem.Detail)
+		}
+		require.Contains(t, details.String(), o.sent)
 	}
 }
 

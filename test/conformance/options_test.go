@@ -234,7 +234,7 @@ func TestDeclarationsAreValidated(t *testing.T) {
 		"/export_filing":           func(c *carrier.Customs) { c.ExportFiling.Exemption = "" },
 		"/export_filing/exemption": func(c *carrier.Customs) { c.Items[0].Quantity = 63 },
 		"/items":                   func(c *carrier.Customs) { c.Items[0].NetWeightG = 1451 },
-		"/items/0/description":     func(c *carrier.Customs) { c.Items[0].Description = "Gift" },
+		"/items/0/description":     func(c *carrier.Customs) { c.Items[0].Description = "" },
 		"/items/0/quantity":        func(c *carrier.Customs) { c.Items[0].Quantity = 0 },
 		"/items/0/hs_code":         func(c *carrier.Customs) { c.Items[0].HSCode = "" },
 		"/items/0/origin":          func(c *carrier.Customs) { c.Items[0].Origin = "EU" },

@@ -38,7 +38,7 @@ func traffic(t *testing.T, kind string) []accounts.Exchange {
 			shipments = append(shipments, s)
 		}
 	}
-	for _, o := range slices.Concat(declaredGoods, lowCost, returnAddresses, revisedPlaces, otherPlaces) {
+	for _, o := range slices.Concat(declaredGoods, lowCost, returnAddresses, revisedPlaces, otherPlaces, fitted) {
 		if o.account == kind && !o.refused() {
 			s, _ := o.normalized(set)
 			shipments = append(shipments, s)

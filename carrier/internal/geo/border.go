@@ -15,7 +15,7 @@ var (
 
 	// outsideEUVAT matches country and postal code of the Canaries, Ceuta, Melilla, Åland and overseas France.
 	outsideEUVAT = regexp.MustCompile(`^(ES(35|38|51|52)|FI22|FR(97|98[4-8]))`)
-	poBox        = regexp.MustCompile(`(?i)^\s*(p\.? ?o\.? ?(box|b\.?)|post(al| office)? box)\s*(#|no\.?)?\s*\d`)
+	poBox        = regexp.MustCompile(`(?i)^\s*(p\.? ?o\.? ?(box|b\.?)|post(al| office)? box)\s*(#|no\.?)?\s*\d[\d-]*`)
 )
 
 // IsTerritory reports whether code is both a country code and the code of a US territory.
@@ -30,10 +30,13 @@ func InEU(country string) bool { return eu[country] }
 // IsMilitary reports whether the address is an APO, FPO or DPO address.
 func IsMilitary(a carrier.Address) bool { return a.Country == "US" && military[a.State] }
 
-// IsPOBox reports whether the address is a post office box without a street address.
+// IsPOBox reports whether the address is a post office box without a street address. Any further number may be a house number.
 func IsPOBox(a carrier.Address) bool {
-	return poBox.MatchString(a.Street1) && !strings.ContainsAny(a.Street2, "0123456789") ||
-		poBox.MatchString(a.Street2) && !strings.ContainsAny(a.Street1, "0123456789")
+	onlyBox := func(line, other string) bool {
+		box := poBox.FindString(line)
+		return box != "" && !strings.ContainsAny(line[len(box):]+other, "0123456789")
+	}
+	return onlyBox(a.Street1, a.Street2) || onlyBox(a.Street2, a.Street1)
 }
 
 // CourierCountry returns the country as couriers write it: a US territory is a country of its own.

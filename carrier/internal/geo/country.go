@@ -57,6 +57,7 @@ func CountryName(code string) string {
 var countriesByName = sync.OnceValue(func() map[string]string {
 	names := map[string]string{
 		"UK": "GB", "GREATBRITAIN": "GB", "UNITEDSTATESOFAMERICA": "US", "HONGKONG": "HK", "CZECHREPUBLIC": "CZ",
+		"ENGLAND": "GB", "SCOTLAND": "GB", "WALES": "GB", "NORTHERNIRELAND": "GB",
 	}
 	for code := range countries {
 		names[code] = code

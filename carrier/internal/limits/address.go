@@ -28,29 +28,29 @@ func checkAddress(l carrier.AddressLimits, a carrier.Address, areaOnly bool) Pro
 		l.NeedsPhone, l.NeedsEmail = false, false
 	}
 	located := areaOnly && (strings.TrimSpace(a.PostalCode) != "" || needsPostalCode(l, a.Country))
-	p.Unless(areaOnly || strings.TrimSpace(a.Name) != "", "/name", "is required unless company is given")
+	p.Unless(Malformed, areaOnly || strings.TrimSpace(a.Name) != "", "/name", "is required unless company is given")
 	p.text("/name", a.Name, l.Name)
 	p.text("/company", a.Company, l.Company)
-	p.Unless(areaOnly || strings.TrimSpace(a.Street1) != "", "/street1", "is required")
+	p.Unless(Malformed, areaOnly || strings.TrimSpace(a.Street1) != "", "/street1", "is required")
 	p.text("/street1", a.Street1, l.Street)
 	p.street2(l, a.Street2)
-	p.Unless(located || strings.TrimSpace(a.City) != "", "/city", "is required")
+	p.Unless(Malformed, located || strings.TrimSpace(a.City) != "", "/city", "is required")
 	p.text("/city", a.City, l.City)
 	if state := strings.TrimSpace(a.State); state == "" {
-		p.Unless(located || !slices.Contains(l.StateIn, a.Country), "/state", "is required")
+		p.Unless(Specified, located || !slices.Contains(l.StateIn, a.Country), "/state", "is required")
 	} else if slices.Contains(NorthAmerica, a.Country) {
-		p.Unless(geo.IsState(a.Country, state), "/state", "must be a state or province of the country, such as NV or ON")
+		p.Unless(Malformed, geo.IsState(a.Country, state), "/state", "must be a state or province of the country, such as NV or ON")
 	} else if slices.Contains(l.StateIn, a.Country) && geo.HasStates(a.Country) {
-		p.Unless(geo.IsState(a.Country, state), "/state", "must be the name or ISO 3166-2 code of a state, province or county of the country")
+		p.Unless(Malformed, geo.IsState(a.Country, state), "/state", "must be the name or ISO 3166-2 code of a state, province or county of the country")
 	}
 	p.text("/state", a.State, l.State)
 	if code := strings.TrimSpace(a.PostalCode); code == "" {
 		if slices.Contains(fedExPostalCodeSince2026, a.Country) && slices.Contains(l.PostalCodeIn, a.Country) {
-			p.Add("/postal_code", fedExNeedsPostalCode)
+			p.Add(Specified|Recent, "/postal_code", "is required by FedEx in this country")
 		}
-		p.Unless(!needsPostalCode(l, a.Country), "/postal_code", "is required")
+		p.Unless(Malformed, !needsPostalCode(l, a.Country), "/postal_code", "is required")
 	} else if a.Country == "US" {
-		p.Unless(zipPattern.MatchString(code), "/postal_code", "must be a ZIP code such as 02134 or 89501-1234")
+		p.Unless(Malformed, zipPattern.MatchString(code), "/postal_code", "must be a ZIP code such as 02134 or 89501-1234")
 	}
 	p.text("/postal_code", a.PostalCode, l.PostalCode)
 	p.country("/country", a.Country)
@@ -67,11 +67,12 @@ func (p *Problems) returnAddress(l *carrier.Limits, s *carrier.Shipment, areaOnl
 	}
 	a, origin := *s.ReturnAddress, geo.CourierCountry(s.ShipFrom)
 	p.offered(l, carrier.FeatureReturnAddress, true, at)
-	p.Unless(!s.Return, at, "must be omitted for a return label, which goes to ship_to")
-	p.Unless(s.Customs == nil && s.ShipFrom.Country == s.ShipTo.Country, at, "is offered only for domestic parcels without customs")
+	p.Unless(Unsupported, !s.Return, at, "must be omitted for a return label, which goes to ship_to")
+	p.Unless(Unsupported, s.ShipFrom.Country == s.ShipTo.Country && (s.Customs == nil || l.Network == carrier.Postal), at,
+		"is offered only for domestic parcels, and with customs only at USPS")
 	p.under(at, checkAddress(l.Address, a, areaOnly))
-	p.Unless(geo.CourierCountry(a) == origin && !geo.IsMilitary(a), at+"/country", "must be the country or territory of ship_from, and not a military address")
-	p.Unless(l.Network != carrier.Courier || !geo.IsPOBox(a), at+"/street1", "is a PO box, to which this service cannot return a parcel")
+	p.Unless(Unsupported, geo.CourierCountry(a) == origin && !geo.IsMilitary(a), at+"/country", "must be the country or territory of ship_from, and not a military address")
+	p.Unless(Unsupported, l.Network != carrier.Courier || !geo.IsPOBox(a), at+"/street1", "is a PO box, to which this service cannot return a parcel")
 }
 
 func needsPostalCode(l carrier.AddressLimits, country string) bool {
@@ -85,7 +86,7 @@ func (p *Problems) street2(l carrier.AddressLimits, street2 string) {
 	}
 	p.text("/street2", street2, math.MaxInt)
 	if !FitsStreet2(street2, l) {
-		p.Add("/street2", fmt.Sprintf("must fit on %d lines of %d characters, broken between words", l.StreetLines-1, l.Street))
+		p.Add(TooLong, "/street2", fmt.Sprintf("must fit on %d lines of %d characters, broken between words", l.StreetLines-1, l.Street))
 	}
 }
 
@@ -101,21 +102,21 @@ func FitsStreet2(text string, l carrier.AddressLimits) bool {
 func (p *Problems) phone(l carrier.AddressLimits, a carrier.Address) {
 	switch phone := PlainPhone(a.Phone); {
 	case phone == "":
-		p.Unless(!l.NeedsPhone, "/phone", "is required by this carrier; give one, or set fallback_phone for the account")
+		p.Unless(Specified, !l.NeedsPhone, "/phone", "is required by this carrier; give one, or set fallback_phone for the account")
 	case !l.DigitsOnly:
 		p.text("/phone", a.Phone, l.Phone)
 	case slices.Contains(NorthAmerica, a.Country) || geo.IsTerritory(a.Country):
-		p.Unless(northAmerican.MatchString(phone), "/phone", "must be a 10-digit North American number")
+		p.Unless(Specified, northAmerican.MatchString(phone), "/phone", "must be a 10-digit North American number")
 	default:
-		p.Unless(otherPhone.MatchString(phone), "/phone", "must have 10 to 15 digits, including the country code")
+		p.Unless(Specified, otherPhone.MatchString(phone), "/phone", "must have 10 to 15 digits, including the country code")
 	}
 }
 
 func (p *Problems) email(l carrier.AddressLimits, a carrier.Address) {
 	p.text("/email", a.Email, l.Email)
 	if email := strings.TrimSpace(a.Email); l.NeedsEmail {
-		p.Unless(email != "", "/email", "is required by this carrier; give one, or set fallback_email for the account")
-		p.Unless(emailPattern.MatchString(email), "/email", "must be an email address")
+		p.Unless(Specified, email != "", "/email", "is required by this carrier; give one, or set fallback_email for the account")
+		p.Unless(Malformed, emailPattern.MatchString(email), "/email", "must be an email address")
 	}
 }
 

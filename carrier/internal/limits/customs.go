@@ -15,13 +15,14 @@ var (
 	gtinPattern      = regexp.MustCompile(`^([0-9]{8}|[0-9]{12,14})?$`)
 	itnPattern       = regexp.MustCompile(`^(X[0-9]{14})?$`)
 	exemptionPattern = regexp.MustCompile(`^(30\.[0-9]{1,2}(\([a-z0-9]\)){0,2})?$`)
-
-	// vagueDescription matches what USPS refuses with error 160050.
-	vagueDescription = regexp.MustCompile(`(?i)^(.{0,2}|none|not applicable|n/a|null|gift|merchandise)$`)
 )
 
-// lowValueCents is the limit of exemption 30.37(a) per commodity, in US cents (15 CFR 30.37).
-const lowValueCents = 2500_00
+const (
+	// lowValueCents is the limit of exemption 30.37(a) per commodity, in US cents (15 CFR 30.37).
+	lowValueCents = 2500_00
+
+	maxQuantity = 9_999_999 // UPS's field, which also keeps the total value from overflowing
+)
 
 func (p *Problems) customs(l *carrier.Limits, s *carrier.Shipment) {
 	needed := geo.NeedsCustoms(*s, l.Network)
@@ -31,36 +32,38 @@ func (p *Problems) customs(l *carrier.Limits, s *carrier.Shipment) {
 		p.missingDeclaration(l, s)
 	case !l.Offers(carrier.FeatureCustoms):
 		p.offered(l, carrier.FeatureCustoms, true, "/customs")
-	case !needed && s.ShipFrom.Country == "US" && geo.CourierCountry(s.ShipFrom) == geo.CourierCountry(s.ShipTo):
-		p.Add("/customs", "must be omitted for a domestic parcel")
 	default:
 		p.under("/customs", checkDeclaration(l, s))
 	}
 }
 
 func (p *Problems) missingDeclaration(l *carrier.Limits, s *carrier.Shipment) {
+	rule := Forbidden
 	required := "is required: the parcel crosses a customs border, or is military or Pacific territory mail"
-	notServed := "is across a customs border, and this carrier takes no customs declaration for the shipment"
 	if s.ShipFrom.Country == "GB" && s.ShipTo.Country == "GB" {
-		required, notServed = islandNeedsCustoms, islandNotServed
+		rule, required = Forbidden|Recent, "is required: Guernsey and Jersey each have a customs border"
 	}
 	if l.Offers(carrier.FeatureCustoms) {
-		p.Add("/customs", required)
+		p.Add(rule, "/customs", required)
 	} else {
-		p.Add("/ship_to/country", notServed)
+		p.Add(rule, "/ship_to/country", "is across a customs border, and this carrier takes no customs declaration for the shipment")
 	}
 }
 
 func checkDeclaration(l *carrier.Limits, s *carrier.Shipment) Problems {
 	var p Problems
 	c := s.Customs
-	p.oneOf("/contents", c.Contents, "merchandise", "gift", "documents", "sample", "return", "other")
-	p.Unless(c.Contents != "other" || c.Explanation != "", "/explanation", "is required when contents is other")
-	p.text("/explanation", c.Explanation, 25)
+	p.oneOf(Malformed, "/contents", c.Contents, "merchandise", "gift", "documents", "sample", "return", "other")
+	p.Unless(Malformed, c.Contents != "other" || c.Explanation != "", "/explanation", "is required when contents is other")
+	if l.Network == carrier.Courier {
+		p.text("/explanation", c.Explanation, 125) // UPS has 150 characters for it and the export filing.
+	} else {
+		p.text("/explanation", c.Explanation, 25)
+	}
 	p.emptyOrOneOf("/buyer", c.Buyer, "consumer", "business")
-	p.Unless(c.Buyer != "" || !commercialToEU(s), "/buyer", "is required for merchandise and samples sent to the EU")
-	p.Unless(carrier.IsCurrency(c.Currency), "/currency", "must be an ISO 4217 code such as USD")
-	p.Unless(l.Customs.Currency == "" || c.Currency == l.Customs.Currency, "/currency", "must be "+l.Customs.Currency+" for this carrier")
+	p.Unless(Forbidden, c.Buyer != "" || !commercialToEU(s) || !l.Offers(carrier.FeatureProductIDs), "/buyer", "is required for merchandise and samples sent to the EU")
+	p.Unless(Malformed, carrier.IsCurrency(c.Currency), "/currency", "must be an ISO 4217 code such as USD")
+	p.Unless(Unsupported, l.Customs.Currency == "" || c.Currency == l.Customs.Currency, "/currency", "must be "+l.Customs.Currency+" for this carrier")
 	p.emptyOrOneOf("/duties_paid_by", c.DutiesPaidBy, carrier.Recipient, carrier.Sender)
 	p.offered(l, carrier.FeatureDDP, c.DutiesPaidBy == carrier.Sender, "/duties_paid_by")
 	p.emptyOrOneOf("/undeliverable", c.Undeliverable, "return", "abandon")
@@ -70,7 +73,7 @@ func checkDeclaration(l *carrier.Limits, s *carrier.Shipment) Problems {
 	p.exportFiling(l, s)
 	p.taxIDs(l, c.TaxIDs)
 	if len(c.Items) == 0 || len(c.Items) > l.Customs.Items {
-		p.Add("/items", fmt.Sprintf("must have 1 to %d items", l.Customs.Items))
+		p.Add(Unsupported, "/items", fmt.Sprintf("must have 1 to %d items", l.Customs.Items))
 		return p
 	}
 	var netG int64
@@ -78,7 +81,7 @@ func checkDeclaration(l *carrier.Limits, s *carrier.Shipment) Problems {
 		p.under("/items/"+strconv.Itoa(i), checkItem(l, s, item))
 		netG += item.NetWeightG
 	}
-	p.Unless(netG <= s.WeightG, "/items", "must not weigh more than the parcel; net_weight_g is the weight of a whole line")
+	p.Unless(Malformed, netG <= s.WeightG, "/items", "must not weigh more than the parcel; net_weight_g is the weight of a whole line")
 	return p
 }
 
@@ -90,14 +93,17 @@ func commercialToEU(s *carrier.Shipment) bool {
 func checkItem(l *carrier.Limits, s *carrier.Shipment, item carrier.CustomsItem) Problems {
 	var p Problems
 	p.required("/description", item.Description, l.Customs.Description)
-	p.Unless(!vagueDescription.MatchString(item.Description), "/description", "must say what the item is, such as Cotton T-shirt")
-	p.positive("/quantity", item.Quantity, 9999, 1, "")
-	p.positive("/unit_value_cents", item.UnitValueCents, maxValueCents, 1, "")
-	p.positive("/net_weight_g", item.NetWeightG, l.MaxWeight/carrier.Gram*int64(s.PieceCount()), 1, " grams")
+	p.positive(Malformed, "/quantity", item.Quantity, maxQuantity, 1, "")
+	if item.UnitValueCents != 0 || s.Customs.Contents != "documents" {
+		p.positive(Forbidden, "/unit_value_cents", item.UnitValueCents, maxValueCents, 1, "")
+	}
+	if item.NetWeightG != 0 || !l.Customs.WeightsOptional {
+		p.positive(Malformed, "/net_weight_g", item.NetWeightG, l.MaxWeight/carrier.Gram*int64(s.PieceCount()), 1, " grams")
+	}
 	if to := s.ShipTo.Country; item.HSCode != "" {
-		p.Unless(hsPattern.MatchString(item.HSCode), "/hs_code", "must have 6 to 12 digits")
+		p.Unless(Malformed, hsPattern.MatchString(item.HSCode), "/hs_code", "must have 6 to 12 digits")
 	} else if s.Customs.Contents != "documents" && (geo.InEU(to) || to == "NO" || to == "CH") && geo.NeedsCustoms(*s, l.Network) {
-		p.Add("/hs_code", "is required for goods sent to the EU, Norway and Switzerland")
+		p.Add(Forbidden, "/hs_code", "is required for goods sent to the EU, Norway and Switzerland")
 	}
 	p.country("/origin", item.Origin)
 	ids := item.ProductIDs
@@ -106,9 +112,9 @@ func checkItem(l *carrier.Limits, s *carrier.Shipment, item carrier.CustomsItem)
 	p.offered(l, carrier.FeatureProductIDs, ids.GTIN != "", "/product_ids/gtin")
 	p.text("/product_ids/merchant", ids.Merchant, 64)
 	p.text("/product_ids/manufacturer", ids.Manufacturer, 64)
-	p.Unless(gtinPattern.MatchString(ids.GTIN), "/product_ids/gtin", "must have 8, 12, 13 or 14 digits")
+	p.Unless(Malformed, gtinPattern.MatchString(ids.GTIN), "/product_ids/gtin", "must have 8, 12, 13 or 14 digits")
 	if l.Offers(carrier.FeatureProductIDs) && !l.Customs.ProductIDsOptional && commercialToEU(s) && s.Customs.Buyer == "consumer" {
-		p.Unless(ids.Merchant != "" && ids.Manufacturer != "", "/product_ids", "must have merchant and manufacturer for goods sold to consumers in the EU")
+		p.Unless(Forbidden, ids.Merchant != "" && ids.Manufacturer != "", "/product_ids", "must have merchant and manufacturer for goods sold to consumers in the EU")
 	}
 	return p
 }
@@ -116,12 +122,12 @@ func checkItem(l *carrier.Limits, s *carrier.Shipment, item carrier.CustomsItem)
 func (p *Problems) exportFiling(l *carrier.Limits, s *carrier.Shipment) {
 	c, f := s.Customs, s.Customs.ExportFiling
 	export := s.ShipFrom.Country == "US" && s.ShipTo.Country != "US"
-	p.Unless(!export || f != carrier.ExportFiling{}, "/export_filing", "is required for exports from the US: give an itn, or an exemption such as 30.37(a)")
-	p.Unless(f.ITN == "" || f.Exemption == "", "/export_filing", "must have either itn or exemption")
+	p.Unless(Forbidden, !export || f != carrier.ExportFiling{}, "/export_filing", "is required for exports from the US: give an itn, or an exemption such as 30.37(a)")
+	p.Unless(Malformed, f.ITN == "" || f.Exemption == "", "/export_filing", "must have either itn or exemption")
 	p.offered(l, carrier.FeatureITN, f.ITN != "", "/export_filing/itn")
 	p.offered(l, carrier.FeatureB13A, f.B13A != "" || f.B13ANumber != "", "/export_filing/b13a")
-	p.Unless(itnPattern.MatchString(f.ITN), "/export_filing/itn", "must be X followed by 14 digits")
-	p.Unless(exemptionPattern.MatchString(f.Exemption), "/export_filing/exemption", "must be a section such as 30.37(a) or 30.36")
+	p.Unless(Malformed, itnPattern.MatchString(f.ITN), "/export_filing/itn", "must be X followed by 14 digits")
+	p.Unless(Malformed, exemptionPattern.MatchString(f.Exemption), "/export_filing/exemption", "must be a section such as 30.37(a) or 30.36")
 	if f.Exemption != "30.37(a)" || c.Currency != "USD" {
 		return
 	}
@@ -129,7 +135,7 @@ func (p *Problems) exportFiling(l *carrier.Limits, s *carrier.Shipment) {
 	for _, item := range c.Items {
 		commodity := cmp.Or(item.HSCode, item.Description)
 		totals[commodity] += c.LineValue(item).Cents
-		p.Unless(totals[commodity] <= lowValueCents, "/export_filing/exemption", "30.37(a) covers at most $2,500 per commodity; file the export and give its itn")
+		p.Unless(Forbidden, totals[commodity] <= lowValueCents, "/export_filing/exemption", "30.37(a) covers at most $2,500 per commodity; file the export and give its itn")
 	}
 }
 
@@ -137,13 +143,13 @@ func (p *Problems) taxIDs(l *carrier.Limits, ids []carrier.TaxID) {
 	perParty := map[string]int{}
 	for i, id := range ids {
 		if perParty[id.Party]++; perParty[id.Party] > l.Customs.TaxIDs || i >= 2*l.Customs.TaxIDs {
-			p.Add("/tax_ids", fmt.Sprintf("must have at most %d per party for this carrier", l.Customs.TaxIDs))
+			p.Add(Unsupported, "/tax_ids", fmt.Sprintf("must have at most %d per party for this carrier", l.Customs.TaxIDs))
 			return
 		}
 		at := "/tax_ids/" + strconv.Itoa(i)
-		p.oneOf(at+"/party", id.Party, carrier.Sender, carrier.Recipient)
-		p.oneOf(at+"/type", id.Type, "ioss", "eori", "vat", "other")
-		p.Unless(id.Type != "ioss" || id.Party == carrier.Sender, at+"/party", "must be sender for an IOSS number")
+		p.oneOf(Malformed, at+"/party", id.Party, carrier.Sender, carrier.Recipient)
+		p.oneOf(Malformed, at+"/type", id.Type, "ioss", "eori", "vat", "other")
+		p.Unless(Malformed, id.Type != "ioss" || id.Party == carrier.Sender, at+"/party", "must be sender for an IOSS number")
 		p.required(at+"/number", id.Number, 28)
 		p.country(at+"/country", id.Country)
 	}

@@ -33,21 +33,22 @@ var installed = []carrier.DangerousGoods{carrier.LithiumUnmarked, carrier.Lithiu
 // packing checks that the goods, the packaging and the weight of each piece suit each other.
 // The company is empty if it is not known, as for a connector, whose packaging codes are its own.
 func (p *Problems) packing(company string, l *carrier.Limits, s *carrier.Shipment) {
-	atMost := func(limit int64, detail string) {
+	atMost := func(rule carrier.Rule, limit int64, detail string) {
 		p.EachParcel(*s, func(p *Problems, parcel carrier.Shipment) {
-			p.Unless(parcel.Measures().Weight <= limit || l.MaxWeight < limit, "/weight_g", detail) // The lowest limit is reported.
+			p.Unless(rule|Recent, parcel.Measures().Weight <= limit || l.MaxWeight < limit, "/weight_g", detail) // The lowest limit is reported.
 		})
 	}
 	switch {
 	case oneRateEnvelope.MatchString(s.Packaging):
-		atMost(maxOneRateEnvelopeWeight, heavyOneRateEnvelope)
+		atMost(Specified, maxOneRateEnvelopeWeight, "must be at most 4535 grams (10 lb) in a One Rate envelope; use a pak or a box")
 	case oneRatePackaging.MatchString(s.Packaging):
-		atMost(MaxOneRateWeight, heavyOneRate)
+		atMost(Specified, MaxOneRateWeight, "must be at most 22679 grams (50 lb) in One Rate packaging")
 	case s.DangerousGoods.GroundOnly():
-		atMost(maxGroundOnlyWeight, heavyGroundOnly)
+		atMost(Forbidden, maxGroundOnlyWeight, "must be at most 30 kg (66 lb) with goods that must not travel by air; divide the goods among lighter parcels")
 	}
 	needsBox := s.DryIce != 0 || s.DangerousGoods != "" && !slices.Contains(installed, s.DangerousGoods)
 	if soft, known := softPackagingByCompany[company]; known && needsBox {
-		p.Unless(!soft.MatchString(s.Packaging), "/packaging", notRigid)
+		p.Unless(Forbidden|Recent, !soft.MatchString(s.Packaging), "/packaging",
+			"is not rigid, but these goods need rigid outer packaging; use your own box, and omit packaging")
 	}
 }

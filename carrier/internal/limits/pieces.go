@@ -13,10 +13,10 @@ func (p *Problems) pieces(l *carrier.Limits, s *carrier.Shipment) {
 		return
 	}
 	n := s.PieceCount()
-	p.Unless(l.MaxPieces > 0, "/pieces", "is not offered by this carrier for this service and route; order one label per parcel")
-	p.Unless(n >= 2 && n <= l.MaxPieces, "/pieces", fmt.Sprintf("must have 2 to %d pieces, not %d", l.MaxPieces, n))
-	p.Unless(s.Dimensions == nil, "/dimensions_mm", "must be given per piece in a multi-piece shipment")
-	p.Unless(s.InsuredValue == nil, "/insured_value", "must be given per piece in a multi-piece shipment")
+	p.Unless(Unsupported, l.MaxPieces > 0, "/pieces", "is not offered by this carrier for this service and route; order one label per parcel")
+	p.Unless(Unsupported, n >= 2 && n <= l.MaxPieces, "/pieces", fmt.Sprintf("must have 2 to %d pieces, not %d", l.MaxPieces, n))
+	p.Unless(Malformed, s.Dimensions == nil, "/dimensions_mm", "must be given per piece in a multi-piece shipment")
+	p.Unless(Malformed, s.InsuredValue == nil, "/insured_value", "must be given per piece in a multi-piece shipment")
 }
 
 // EachParcel runs a check of measures or insured value on an ordinary shipment, or on each piece. A piece's
@@ -39,5 +39,5 @@ func (p *Problems) EachParcel(s carrier.Shipment, check func(*Problems, carrier.
 // NotWithPieces records a problem if a multi-piece shipment uses an option that the carrier offers only for
 // single parcels.
 func (p *Problems) NotWithPieces(s carrier.Shipment, used bool, pointer string) {
-	p.Unless(s.Pieces == nil || !used, pointer, "is not offered by this carrier for a multi-piece shipment; order one label per parcel")
+	p.Unless(Unsupported, s.Pieces == nil || !used, pointer, "is not offered by this carrier for a multi-piece shipment; order one label per parcel")
 }

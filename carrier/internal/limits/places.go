@@ -19,15 +19,15 @@ var fedExPostalCodeSince2026 = []string{"BG", "CY", "UA"}
 // Places applies a carrier's rules for the shipment's origin and destination. The product is the carrier's name, or a
 // reseller's name for the carrier and service. A reseller's order is refused only if the reseller cannot make it valid.
 func (p *Problems) Places(seller Seller, product string, s carrier.Shipment) {
-	abroad, noList := "must be US", "is required: this carrier needs a list of the goods on this route"
+	rule := Specified
 	if seller != Direct {
-		abroad, noList = resoldUSPSAbroad, territoryNeedsList
+		rule |= Recent
 	}
 	switch network := networkOf(product); {
 	case network == carrier.Postal:
-		p.Unless(s.ShipFrom.Country == "US" || seller != Direct && geo.IsFreelyAssociated(s.ShipFrom.Country), "/ship_from/country", abroad)
+		p.Unless(rule, s.ShipFrom.Country == "US" || seller != Direct && geo.IsFreelyAssociated(s.ShipFrom.Country), "/ship_from/country", "must be US for a USPS service")
 	case network == carrier.Courier && s.Customs == nil:
-		p.Unless(!needsGoodsList(seller, product, s), "/customs", noList)
+		p.Unless(rule, !needsGoodsList(seller, product, s), "/customs", "is required: this carrier needs a list of the goods on this route")
 	}
 }
 

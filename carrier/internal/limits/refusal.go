@@ -8,8 +8,13 @@ import (
 	"waybill/carrier/internal/geo"
 )
 
-// This file decides whether a service carries goods on a route. A decision is the reason for refusing the goods, or ""
-// if they are carried.
+// This file decides whether a service carries goods on a route. A reason for refusing the goods is "" if they are carried.
+
+// verdict is such a reason, and its rule.
+type verdict struct {
+	rule   carrier.Rule
+	reason string
+}
 
 const (
 	needsContiguous = "ship_from, ship_to and any return_address must be in the 48 contiguous states"
@@ -23,16 +28,16 @@ func (seller Seller) Goods(company string, s carrier.Shipment) []string {
 	if !s.DeclaresGoods() {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(allGoods), func(goods string) bool { return seller.refusal(company, goods, s) != "" })
+	return slices.DeleteFunc(slices.Clone(allGoods), func(goods string) bool { return seller.refusal(company, goods, s).reason != "" })
 }
 
 // refusal decides for the shipment's service, and names the company's services that would carry the goods instead.
-func (seller Seller) refusal(company, goods string, s carrier.Shipment) string {
+func (seller Seller) refusal(company, goods string, s carrier.Shipment) verdict {
 	if reason := routeRefusal(goods, s); reason != "" {
-		return reason
+		return verdict{Forbidden, reason}
 	}
 	if seller != Direct && goods == string(carrier.AlcoholToLicensee) {
-		return "cannot be licensee at a reseller, which has no field for the kind of recipient; use a direct FedEx account"
+		return verdict{Forbidden, "cannot be licensee at a reseller, which has no field for the kind of recipient; use a direct FedEx account"}
 	}
 	reason := carriage{}.refusal(seller, goods, s) // A service that is not listed carries nothing.
 	var accepting []string
@@ -53,17 +58,17 @@ func (seller Seller) refusal(company, goods string, s carrier.Shipment) string {
 	looseAtCourier := goods == string(carrier.LithiumGroundOnly) && company != "" && company != "usps"
 	switch {
 	case looseAtCourier && s.Service != "" && reason == notByGround:
-		return notByGround + "; name only USPS Ground Advantage in an order with loose batteries"
+		reason += "; use USPS Ground Advantage for loose batteries"
 	case looseAtCourier:
-		return looseBatteries
+		return verdict{Forbidden | Recent, "includes loose batteries, which this carrier is not known to accept without a dangerous goods contract; use USPS Ground Advantage"}
 	case s.Service == "" && len(accepting) == 0:
-		return "is not accepted by any of this account's services on this route"
+		reason = "is not accepted by any of this account's services on this route"
 	case s.Service == "" || reason == "":
-		return ""
-	case len(accepting) == 0:
-		return reason
+		reason = ""
+	case len(accepting) > 0:
+		reason += "; these services accept it on this route: " + strings.Join(accepting, ", ")
 	}
-	return reason + "; these services accept it on this route: " + strings.Join(accepting, ", ")
+	return verdict{Forbidden, reason}
 }
 
 // routeRefusal applies the rules that hold for all services.

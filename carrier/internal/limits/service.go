@@ -15,7 +15,7 @@ const maxServiceHint = 100
 func (p *Problems) service(l *carrier.Limits, code string) {
 	switch {
 	case len(l.Services) == 0 && l.ServicePattern != nil:
-		p.Unless(l.ServicePattern.MatchString(code), "/service", "must be one of the carrier's service codes; POST /v1/rates lists them")
+		p.Unless(Unsupported, l.ServicePattern.MatchString(code), "/service", "must be one of the carrier's service codes; POST /v1/rates lists them")
 		return
 	case slices.Contains(l.Services, code):
 		return
@@ -26,7 +26,7 @@ func (p *Problems) service(l *carrier.Limits, code string) {
 			names[i], listed[i] = name, name+" ("+offered+")"
 		}
 	}
-	p.Add("/service", "must be one of "+strings.Join(listed, ", ")+serviceHint(code, names))
+	p.Add(Unsupported, "/service", "must be one of "+strings.Join(listed, ", ")+serviceHint(code, names))
 }
 
 // serviceHint suggests the service that is spelled most like the typed one. It also recognises a carrier's name that

@@ -79,20 +79,22 @@ func (d Defaults) address(a *carrier.Address, l carrier.AddressLimits) {
 // streetLines distributes a street address over the carrier's lines. It breaks only between words, keeps
 // their order, and leaves lines that cannot fit for validation to refuse.
 func streetLines(first, second string, l carrier.AddressLimits) (string, string) {
-	width := l.Street
 	second = Text(second)
 	if at := strings.IndexAny(first, "\r\n"); at >= 0 && second == "" {
 		first, second = first[:at], Text(first[at:])
 	}
 	first = Text(first)
-	if first == "" || limits.Fits(first, width) && limits.FitsStreet2(second, l) {
-		return first, second
-	}
-	words := strings.Fields(first + " " + second)
-	for n := min(len(words), width); n > 0; n-- {
-		head, tail := strings.Join(words[:n], " "), strings.Join(words[n:], " ")
-		if limits.Fits(head, width) && limits.FitsStreet2(tail, l) {
-			return head, tail
+	most := max(2, l.StreetLines)
+	for l.StreetLines = most - l.SpareLines; l.StreetLines <= most; l.StreetLines++ {
+		if first == "" || limits.Fits(first, l.Street) && limits.FitsStreet2(second, l) {
+			break
+		}
+		words := strings.Fields(first + " " + second)
+		for n := min(len(words), l.Street); n > 0; n-- {
+			head, tail := strings.Join(words[:n], " "), strings.Join(words[n:], " ")
+			if limits.Fits(head, l.Street) && limits.FitsStreet2(tail, l) {
+				return head, tail
+			}
 		}
 	}
 	return first, second

@@ -44,10 +44,7 @@ func (d Defaults) printInASCII(s *carrier.Shipment, l carrier.AddressLimits) {
 			*field = ASCII(*field)
 		}
 	}
-	for _, a := range []*carrier.Address{&s.ShipFrom, &s.ShipTo, s.ReturnAddress} {
-		if a == nil {
-			continue
-		}
+	for _, a := range addresses(s) {
 		before := *a
 		rewrite(&a.Name, &a.Company, &a.Street1, &a.Street2, &a.City, &a.State, &a.PostalCode, &a.Phone)
 		if *a != before { // The text may have grown, so it is fitted again. That can replace the state with its name.

@@ -1,5 +1,5 @@
 // Package normalize rewrites a shipment as a shop sent it into the form that a carrier accepts. It
-// runs once, on acceptance. It never truncates text, and applying it twice changes nothing further.
+// runs once, on acceptance, and applying it twice changes nothing further. It cuts no text except a company's name.
 package normalize
 
 import (
@@ -39,7 +39,12 @@ func (d Defaults) Shipment(c carrier.Describer, s carrier.Shipment, orderID stri
 	place(&s.ShipTo)
 	offered := c.Limits(s)
 	s.Service = spelledAs(slices.Concat(offered.Services, offered.CommonServices), s.Service)
+	var changed []string
 	l := c.Limits(s)
+	if needlessDeclaration(s, l) {
+		s.Customs, changed = nil, []string{"/customs"}
+		l = c.Limits(s)
+	}
 	d.address(&s.ShipFrom, l.Address)
 	d.address(&s.ShipTo, l.Address)
 	if s.ReturnAddress != nil {
@@ -69,9 +74,11 @@ func (d Defaults) Shipment(c carrier.Describer, s carrier.Shipment, orderID stri
 		d.printInASCII(&s, l.Address)
 		orderID = ASCII(orderID)
 	}
-	var changed []string
+	for _, a := range addresses(&s) {
+		shortenCompany(a, l.Address)
+	}
 	if s != given {
-		changed = diff(nil, "", reflect.ValueOf(given), reflect.ValueOf(s))
+		changed = diff(changed, "", reflect.ValueOf(given), reflect.ValueOf(s))
 	}
 	// The last segment of an id such as gid://shopify/Order/123 is the order's number.
 	if orderID = Text(orderID); strings.Contains(orderID, "://") {
@@ -80,6 +87,13 @@ func (d Defaults) Shipment(c carrier.Describer, s carrier.Shipment, orderID stri
 	d.fill(&s, &l, orderID, now)
 	s.Revision = revision(c, s, orderID)
 	return s, changed
+}
+
+func addresses(s *carrier.Shipment) []*carrier.Address {
+	if s.ReturnAddress == nil {
+		return []*carrier.Address{&s.ShipFrom, &s.ShipTo}
+	}
+	return []*carrier.Address{&s.ShipFrom, &s.ShipTo, s.ReturnAddress}
 }
 
 // revision returns the oldest revision that sends the shipment correctly.
