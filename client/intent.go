@@ -143,6 +143,9 @@ type Event struct {
 	// Carrier and Service name the choice that was quoted, taken or skipped.
 	Carrier string `json:"carrier,omitzero"`
 	Service string `json:"service,omitzero"`
+
+	// Detail says why a skipped alternative cannot take the shipment.
+	Detail string `json:"detail,omitzero"`
 }
 
 // Intent reads an intent with its timeline.

@@ -2917,7 +2917,7 @@ BEGIN
     RETURN (
         SELECT json_agg(json_build_object('carrier', c.choice_carrier, 'service', c.choice_service, 'reason', c.reason) ORDER BY c.call_id)
         FROM carrier_calls AS c
-        WHERE c.intent_id = intent AND c.outcome = 'skipped' AND c.reason IN ('unsuitable_billing', 'unsuitable_packaging')
+        WHERE c.intent_id = intent AND c.outcome = 'skipped' AND c.reason IN ('unsuitable_billing', 'unsuitable_packaging', 'unsuitable_shipment')
             AND lost_since < release_0_4_retired_at()
     );
 END $function$;

@@ -13,7 +13,7 @@ import (
 // skippingLast returns an order whose last alternative the API has skipped.
 func skippingLast(first Submission, choices ...string) Submission {
 	s := version(first, 1, choices...)
-	s.Fallbacks.Choices[len(choices)-2].Skip = "unsuitable_billing"
+	s.Fallbacks.Choices[len(choices)-2].Skip = []string{"unsuitable_shipment", "unsuitable_billing"}[len(choices)%2]
 	return s
 }
 

@@ -2,7 +2,9 @@ package order
 
 import (
 	"fmt"
+	"regexp"
 	"slices"
+	"strings"
 	"time"
 
 	"waybill/internal/contract/strictjson"
@@ -49,12 +51,13 @@ func (f *wireFailover) check(found *strictjson.Errors) bool {
 	return true
 }
 
-// fallbacks validates the order for each alternative, as if it had named that carrier and service. An alternative
-// that cannot take the order's billing or packaging is skipped, so only its account and service must be valid.
-func (s *Service) fallbacks(found *strictjson.Errors, r *labelRequest, now time.Time, lapsed bool) *outbox.Fallbacks {
+// fallbacks validates the order for each alternative, as if it had named that account and service. Only an unknown account
+// or service is an error. An alternative that cannot take the shipment is skipped. The second result lists the fields
+// that lose something at a usable alternative.
+func (s *Service) fallbacks(found *strictjson.Errors, r *labelRequest, now time.Time, lapsed bool) (_ *outbox.Fallbacks, fitted []string) {
 	f := r.Failover
 	if f == nil || !f.check(found) {
-		return nil
+		return nil, nil
 	}
 	fallbacks := &outbox.Fallbacks{Cheapest: f.Strategy == cheapest}
 	first := r.choices(s.Carriers.DefaultCarrier)[0]
@@ -63,35 +66,47 @@ func (s *Service) fallbacks(found *strictjson.Errors, r *labelRequest, now time.
 		alternative.Carrier, alternative.Service = &choice.Carrier, &choice.Service
 		var own strictjson.Errors
 		s.checkAlternative(&own, &r.shipmentRequest, first, choice)
-		shipment, _ := alternative.validate(&own, s.Carriers, now, lapsed)
-		skip := skipReason(own)
+		if r.MaxCostCents != nil && !lapsed {
+			s.checkLimitCurrency(&own, first, choice)
+		}
+		shipment, changed := alternative.validate(&own, s.Carriers, now, lapsed)
 		for _, fault := range own {
-			if fault.Pointer == "/carrier" || fault.Pointer == "/service" {
+			// A service that the account sells on other routes is known.
+			if fault.Pointer == "/carrier" || fault.Pointer == "/service" && !containsFold(s.Carriers.Limits(choice.Carrier).Services, shipment.Service) {
 				found.Add(choicePointer(i)+fault.Pointer, fault.Detail)
-			} else if skip == "" {
-				found.Add(fault.Pointer, fault.Detail+" (for "+choicePointer(i)+")")
 			}
 		}
-		fallbacks.Choices = append(fallbacks.Choices, outbox.Choice{Carrier: s.Carriers.ID(choice.Carrier), Shipment: shipment, Skip: skip})
+		c := outbox.Choice{Carrier: s.Carriers.ID(choice.Carrier), Shipment: shipment}
+		if len(own) > 0 {
+			c.Skip, c.SkipDetail = skipReason(own)
+		} else {
+			fitted = append(fitted, slices.DeleteFunc(changed, func(pointer string) bool { return !lossyField.MatchString(pointer) })...)
+		}
+		fallbacks.Choices = append(fallbacks.Choices, c)
 	}
-	return fallbacks
+	return fallbacks, fitted
 }
 
-// checkLimitCurrency refuses a price limit over choices that charge in different currencies, because
-// max_cost_cents names no currency and would be another amount of money at each of them.
-func (s *Service) checkLimitCurrency(found *strictjson.Errors, r *labelRequest) {
-	if r.MaxCostCents == nil || r.Failover == nil {
-		return
-	}
-	first := valueOr(r.Carrier, s.Carriers.DefaultCarrier)
-	want := s.Carriers.Limits(first).Currency
-	for _, choice := range r.Failover.Alternatives {
-		// An unknown account has no currency, and is reported elsewhere.
-		if got := s.Carriers.Limits(choice.Carrier).Currency; want != "" && got != "" && got != want {
-			found.Add("/max_cost_cents", fmt.Sprintf(
-				"requires choices in one currency, but %s charges in %s and %s in %s: remove the limit or that alternative",
-				first, want, choice.Carrier, got))
-			return
+// lossyField matches the fields that normalisation may shorten or leave out.
+var lossyField = regexp.MustCompile(`/(company|name|customs)$`)
+
+// skipReason returns the timeline's reason for skipping an alternative with these problems, and the problem behind it.
+func skipReason(problems strictjson.Errors) (reason, detail string) {
+	for _, p := range problems {
+		switch {
+		case strings.HasPrefix(p.Pointer+"/", "/billing/"):
+			return "unsuitable_billing", p.Pointer + " " + p.Detail
+		case p.Pointer == "/packaging":
+			return "unsuitable_packaging", p.Pointer + " " + p.Detail
 		}
+	}
+	return "unsuitable_shipment", problems[0].Pointer + " " + problems[0].Detail
+}
+
+// checkLimitCurrency keeps a price limit from an alternative that charges in another currency, because
+// max_cost_cents names no currency and would be another amount of money there.
+func (s *Service) checkLimitCurrency(found *strictjson.Errors, first, alternative wireChoice) {
+	if want, got := s.Carriers.Limits(first.Carrier).Currency, s.Carriers.Limits(alternative.Carrier).Currency; got != want {
+		found.Add("/max_cost_cents", fmt.Sprintf("is in %s, but this account charges in %s", want, got))
 	}
 }

@@ -13,17 +13,18 @@ const clockSlack = time.Hour
 
 // prepareLapsed accepts, after a restore, an order that was valid once but is no longer, because its
 // label may have been paid for. The order gets a deadline in the past, so it is looked up but never
-// bought. In any other case the error is refusal.
-func (s *Service) prepareLapsed(ctx context.Context, r Request, refusal error) (outbox.Submission, error) {
+// bought. The same applies to a valid order if it now skips an alternative that may have sold the label.
+// In any other case the result is current and refusal, which today's rules gave.
+func (s *Service) prepareLapsed(ctx context.Context, r Request, current outbox.Submission, refusal error) (outbox.Submission, error) {
 	submission, _, err := s.prepare(r, s.Carriers, true)
-	if err != nil {
-		return outbox.Submission{}, refusal
+	if err != nil || refusal == nil && skipped(submission) >= skipped(current) {
+		return current, refusal
 	}
 	switch lost, err := s.Outbox.SubmissionMayBeLost(ctx, submission); {
 	case err != nil:
 		return outbox.Submission{}, fmt.Errorf("checking for a recovery: %w", err)
 	case !lost:
-		return outbox.Submission{}, refusal
+		return current, refusal
 	}
 	names := []string{s.Carriers.Name(submission.Carrier)}
 	for _, c := range value(submission.Fallbacks).Choices {
@@ -34,12 +35,21 @@ func (s *Service) prepareLapsed(ctx context.Context, r Request, refusal error) (
 		return outbox.Submission{}, err
 	}
 	if submission, _, err = s.prepare(r, view, true); err != nil { // A recovery opens no account to a stranger.
-		return outbox.Submission{}, refusal
+		return current, refusal
 	}
 	if now := s.Now(); submission.BuyBy.IsZero() || submission.BuyBy.After(now) {
 		submission.BuyBy = now.Add(-clockSlack)
 	}
 	return submission, nil
+}
+
+func skipped(s outbox.Submission) (n int) {
+	for _, c := range value(s.Fallbacks).Choices {
+		if c.Skip != "" {
+			n++
+		}
+	}
+	return n
 }
 
 // lastValidAt returns a time, now at the latest, at which the order's deadline and ship date had not passed.

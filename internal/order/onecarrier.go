@@ -22,20 +22,6 @@ func (s *Service) checkAlternative(found *strictjson.Errors, r *shipmentRequest,
 	}
 }
 
-// skipReason returns the timeline's reason for skipping an alternative with these problems. It is empty if the
-// alternative can take the order's billing and packaging.
-func skipReason(problems strictjson.Errors) string {
-	for _, p := range problems {
-		switch {
-		case strings.HasPrefix(p.Pointer+"/", "/billing/"):
-			return "unsuitable_billing"
-		case p.Pointer == "/packaging":
-			return "unsuitable_packaging"
-		}
-	}
-	return ""
-}
-
 // checkOnePayer refuses a quote that would send a payer's account number to several carriers. A list of accounts has
 // no first choice that would show whose number it is.
 func (s *Service) checkOnePayer(found *strictjson.Errors, r *QuoteRequest) {

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"waybill/carrier/catalog"
@@ -15,8 +16,8 @@ import (
 // Submit validates and stores an order, or finds the earlier order with the same key.
 func (s *Service) Submit(ctx context.Context, r Request) (Result, error) {
 	submission, known, err := s.prepare(r, s.Carriers.For(r.CallerID), false)
-	if err != nil && known != nil {
-		submission, err = s.prepareLapsed(ctx, r, err)
+	if known != nil && (err != nil || skipped(submission) > 0) {
+		submission, err = s.prepareLapsed(ctx, r, submission, err)
 	}
 	if err == nil {
 		err = s.checkVersion(ctx, submission)
@@ -68,9 +69,12 @@ func (s *Service) prepare(r Request, view *catalog.Catalog, lapsed bool) (_ outb
 		now = wire.lastValidAt(now)
 	}
 	shipment, normalized := wire.validate(&found, s.Carriers, now, lapsed)
-	buyBy, fallbacks := s.deadline(&found, &wire, now), s.fallbacks(&found, &wire, now, lapsed)
-	if !lapsed {
-		s.checkLimitCurrency(&found, &wire)
+	buyBy := s.deadline(&found, &wire, now)
+	fallbacks, fitted := s.fallbacks(&found, &wire, now, lapsed)
+	for _, pointer := range fitted {
+		if !slices.Contains(normalized, pointer) {
+			normalized = append(normalized, pointer)
+		}
 	}
 	priority := wire.priority(&found, r.Awaited)
 	if len(found) > 0 {

@@ -85,6 +85,9 @@ type EventBody struct {
 	Carrier string `json:"carrier,omitzero"`
 	Service string `json:"service,omitzero"`
 
+	// Detail says why a skipped alternative cannot take the shipment.
+	Detail string `json:"detail,omitzero"`
+
 	// For operators: the carrier's own words, or who decided, and why.
 	CarrierMessage string `json:"carrier_message,omitzero"`
 	Actor          string `json:"actor,omitzero"`
@@ -104,6 +107,9 @@ func NewEventBody(e outbox.TimelineEntry) EventBody {
 	body := EventBody{
 		At: e.At.UTC(), Kind: e.Kind, Outcome: e.Outcome, Reason: e.Reason, CarrierCode: e.CarrierCode,
 		Carrier: e.Carrier, Service: e.Service,
+	}
+	if e.Outcome == "skipped" { // These words are Waybill's own.
+		body.Detail = e.Words
 	}
 	if e.Carrier != "" && e.Currency != "" {
 		body.CostCents, body.Currency = &e.CostCents, e.Currency

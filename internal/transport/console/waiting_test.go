@@ -64,7 +64,7 @@ func TestTimelineExplainsChoices(t *testing.T) {
 	titles := map[string]string{"unquoted": "sim gave no price to compare", "skipped": "Skipped sim", "returned": "Returned from sim to sim, ground"}
 	for outcome, codes := range map[string][]string{
 		"unquoted": {"no_rates", "quote_failed", "other_currency", "other_carrier", "not_configured"},
-		"skipped":  {"refused", "attempts_spent", "failing", "paused", "spend_limit", "out_of_funds", "bad_credentials", "carrier_down", "throttled", "unsuitable_billing", "unsuitable_packaging"},
+		"skipped":  {"refused", "attempts_spent", "failing", "paused", "spend_limit", "out_of_funds", "bad_credentials", "carrier_down", "throttled", "unsuitable_shipment", "unsuitable_billing", "unsuitable_packaging"},
 		"returned": {"returned"},
 	} {
 		v.exec(`

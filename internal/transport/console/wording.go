@@ -278,6 +278,7 @@ var reasons = map[string]string{ //nolint:gosec // G101: bad_credentials is a re
 	// Why an alternative was skipped when the order was accepted.
 	"unsuitable_billing":   "This alternative cannot bill the payer's account, which belongs to the first choice's carrier.",
 	"unsuitable_packaging": "This alternative does not offer the order's packaging under the same code.",
+	"unsuitable_shipment":  "This alternative cannot take the shipment as it was ordered.",
 }
 
 // waits explains why an intent is waiting, and what ends the wait.

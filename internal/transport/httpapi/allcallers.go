@@ -81,10 +81,10 @@ func newAnyEventBody(e outbox.TimelineEntry) apicore.EventBody {
 	if e.Currency != "" {
 		body.CostCents, body.Currency = &e.CostCents, e.Currency
 	}
-	if e.Actor == "" {
-		body.CarrierMessage = e.Words
-	} else {
+	if e.Actor != "" {
 		body.Actor, body.Why = e.Actor, e.Words
+	} else if body.Detail == "" {
+		body.CarrierMessage = e.Words
 	}
 	return body
 }

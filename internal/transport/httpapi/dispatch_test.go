@@ -141,9 +141,10 @@ func TestPriceLimitNeedsOneCurrency(t *testing.T) {
 	require.Equal(t, http.StatusCreated, replay.status)
 	require.Equal(t, saved, replay.body)
 
-	refused := b.post(t, limited("new", "sim", "mx")).requireProblem(t, problem.InvalidRequest)
-	require.Equal(t, []string{"/max_cost_cents"}, pointers(refused))
-	require.Contains(t, refused.Errors[0].Detail, "sim charges in USD and mx in MXN")
+	later := orderWith("later", "order_id", "3", "max_cost_cents", "15000", "failover", failover("in_order", "sim", "mx"))
+	intent := intentsPath + "/" + b.accepted(t, later).String()
+	require.Contains(t, b.get(t, intent).body, "/max_cost_cents is in USD, but this account charges in MXN")
+	require.NotContains(t, b.get(t, intent+"/order").body, "mx")
 	require.Equal(t, []string{"/failover/alternatives/0/carrier"},
 		pointers(b.post(t, limited("new", "dove")).requireProblem(t, problem.InvalidRequest)))
 	b.accepted(t, orderWith("unlimited", "order_id", "2", "failover", failover("cheapest", "mx")))

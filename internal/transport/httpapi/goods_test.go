@@ -45,8 +45,7 @@ func TestBadDeclarationsAreRefused(t *testing.T) {
 	b := setup(t)
 	b.useAccounts(t)
 	for fields, pointer := range map[string]string{
-		`"dangerous_goods": "explosives"`:                     "/dangerous_goods",
-		`"dangerous_goods": "limited_quantity", ` + orExpress: "/dangerous_goods",
+		`"dangerous_goods": "explosives"`:       "/dangerous_goods",
 		`"alcohol": true`:                       "/alcohol",
 		`"dry_ice": true`:                       "/dry_ice",
 		`"dry_ice": {"value": 0, "unit": "lb"}`: "/dry_ice/value",
@@ -83,7 +82,6 @@ func TestARecoveryLooksUpGoodsThatAreRefusedToday(t *testing.T) {
 		domesticOrder("1", `"carrier": "ups", "service": "03", "dangerous_goods": "lithium_ground_only"`),
 		domesticOrder("2", `"carrier": "fedex", "service": "FEDEX_GROUND", "alcohol": "licensee", "signature": "none"`),
 		domesticOrder("3", usps+`"packaging": "CUBIC_SOFT_PACK"`),
-		domesticOrder("4", usps+`"failover": {"alternatives": [{"carrier": "ups", "service": "03"}]}`),
 	}
 	for _, o := range orders {
 		b.post(t, o).requireProblem(t, problem.InvalidRequest)

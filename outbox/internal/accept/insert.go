@@ -115,15 +115,15 @@ func insertMetadata(ctx context.Context, tx pgx.Tx, keyed []order, accepted map[
 // insertSkipped adds the skipped choices of the accepted orders to their timelines. A batch without any sends no statement.
 func insertSkipped(ctx context.Context, tx pgx.Tx, keyed []order, accepted map[uuid.UUID]bool) error {
 	type entry struct {
-		intentID                 uuid.UUID
-		reason, carrier, service string
+		intentID                         uuid.UUID
+		reason, detail, carrier, service string
 	}
 	var entries []entry
 	for i := range keyed {
 		if o := &keyed[i]; accepted[o.intentID] {
 			_, skipped := o.Fallbacks.split()
 			for _, c := range skipped {
-				entries = append(entries, entry{o.intentID, c.Skip, c.Carrier, c.Shipment.Service})
+				entries = append(entries, entry{o.intentID, c.Skip, carrier.Sanitise(c.SkipDetail), c.Carrier, c.Shipment.Service})
 			}
 		}
 	}
@@ -133,6 +133,7 @@ func insertSkipped(ctx context.Context, tx pgx.Tx, keyed []order, accepted map[u
 	t := columns.Unnest(entries,
 		columns.Of("intent_id", "uuid", func(e *entry) uuid.UUID { return e.intentID }),
 		columns.Of("reason", "text", func(e *entry) string { return e.reason }),
+		columns.Of("carrier_message", "text", func(e *entry) string { return e.detail }),
 		columns.Of("choice_carrier", "text", func(e *entry) string { return e.carrier }),
 		columns.Of("choice_service", "text", func(e *entry) string { return e.service }))
 	_, err := tx.Exec(ctx, `INSERT INTO carrier_calls (`+t.Names()+`, kind, outcome) SELECT *, 'settle', 'skipped' FROM `+t.As("t"), t.Args()...)

@@ -93,9 +93,10 @@ type Choice struct {
 	Carrier  string           `json:"carrier"`
 	Shipment carrier.Shipment `json:"shipment"`
 
-	// Skip, if set, says why the order cannot use this choice: "unsuitable_billing" or "unsuitable_packaging". Only the
-	// timeline then records the choice, so no worker can send the order there.
-	Skip string `json:"skip,omitzero"`
+	// Skip, if set, is the code of the reason why the order cannot use this choice, and SkipDetail explains it without personal
+	// data. Only the timeline then records the choice, so no worker can send the order there.
+	Skip       string `json:"skip,omitzero"`
+	SkipDetail string `json:"skip_detail,omitzero"`
 }
 
 // split separates the choices that the order may use from those that it skips. f may be nil.

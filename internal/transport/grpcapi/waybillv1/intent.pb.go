@@ -564,10 +564,12 @@ type TimelineEntry struct {
 	Reason      string `protobuf:"bytes,4,opt,name=reason,proto3" json:"reason,omitempty"`
 	CarrierCode string `protobuf:"bytes,5,opt,name=carrier_code,json=carrierCode,proto3" json:"carrier_code,omitempty"`
 	// The choice that was quoted, taken or skipped, and its quoted price.
-	Carrier       string `protobuf:"bytes,6,opt,name=carrier,proto3" json:"carrier,omitempty"`
-	Service       string `protobuf:"bytes,7,opt,name=service,proto3" json:"service,omitempty"`
-	CostCents     *int64 `protobuf:"varint,8,opt,name=cost_cents,json=costCents,proto3,oneof" json:"cost_cents,omitempty"`
-	Currency      string `protobuf:"bytes,9,opt,name=currency,proto3" json:"currency,omitempty"`
+	Carrier   string `protobuf:"bytes,6,opt,name=carrier,proto3" json:"carrier,omitempty"`
+	Service   string `protobuf:"bytes,7,opt,name=service,proto3" json:"service,omitempty"`
+	CostCents *int64 `protobuf:"varint,8,opt,name=cost_cents,json=costCents,proto3,oneof" json:"cost_cents,omitempty"`
+	Currency  string `protobuf:"bytes,9,opt,name=currency,proto3" json:"currency,omitempty"`
+	// Why a skipped alternative cannot take the shipment.
+	Detail        string `protobuf:"bytes,10,opt,name=detail,proto3" json:"detail,omitempty"`
 	unknownFields protoimpl.UnknownFields
 	sizeCache     protoimpl.SizeCache
 }
@@ -665,6 +667,13 @@ func (x *TimelineEntry) GetCurrency() string {
 	return ""
 }
 
+func (x *TimelineEntry) GetDetail() string {
+	if x != nil {
+		return x.Detail
+	}
+	return ""
+}
+
 var File_waybill_v1_intent_proto protoreflect.FileDescriptor
 
 const file_waybill_v1_intent_proto_rawDesc = "" +
@@ -727,7 +736,7 @@ const file_waybill_v1_intent_proto_rawDesc = "" +
 	"\x11estimated_seconds\x18\x04 \x01(\x05R\x10estimatedSeconds\x12!\n" +
 	"\fcarrier_code\x18\x05 \x01(\tR\vcarrierCode\x12'\n" +
 	"\x0fcarrier_message\x18\x06 \x01(\tR\x0ecarrierMessageB\b\n" +
-	"\x06_ahead\"\xa7\x02\n" +
+	"\x06_ahead\"\xbf\x02\n" +
 	"\rTimelineEntry\x12*\n" +
 	"\x02at\x18\x01 \x01(\v2\x1a.google.protobuf.TimestampR\x02at\x12\x12\n" +
 	"\x04kind\x18\x02 \x01(\tR\x04kind\x12\x18\n" +
@@ -738,7 +747,9 @@ const file_waybill_v1_intent_proto_rawDesc = "" +
 	"\aservice\x18\a \x01(\tR\aservice\x12\"\n" +
 	"\n" +
 	"cost_cents\x18\b \x01(\x03H\x00R\tcostCents\x88\x01\x01\x12\x1a\n" +
-	"\bcurrency\x18\t \x01(\tR\bcurrencyB\r\n" +
+	"\bcurrency\x18\t \x01(\tR\bcurrency\x12\x16\n" +
+	"\x06detail\x18\n" +
+	" \x01(\tR\x06detailB\r\n" +
 	"\v_cost_cents*\xb0\x01\n" +
 	"\vIntentState\x12\x1c\n" +
 	"\x18INTENT_STATE_UNSPECIFIED\x10\x00\x12\x18\n" +
