@@ -40,5 +40,5 @@ func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	if failed != nil {
 		return *failed
 	}
-	return answer.Conclude(a.judge(p, answer), a.Sandbox(), undecidedCodes...)
+	return answer.Conclude(a.judge(p, answer), p.Shipment, a.Sandbox(), undecidedCodes...)
 }

@@ -68,9 +68,10 @@ var refusals = []refusal{
 	{http.StatusUnprocessableEntity, "SHIPMENT.POSTAGE.FORMAT_UNAVAILABLE", carrier.Rejected, false, false},
 }
 
-// undecidedCodes say that EasyPost itself does not know the outcome, or that an earlier call bought.
+// undecidedCodes say that EasyPost itself failed or does not know the outcome, or that an earlier call bought.
 var undecidedCodes = []string{
 	"SHIPMENT.POSTAGE.EXISTS", "SHIPMENT.PURCHASE.IN_PROGRESS", "SHIPMENT.POSTAGE.TIMED_OUT", "SHIPMENT.POSTAGE.NO_RESPONSE",
+	"INTERNAL_SERVER_ERROR",
 }
 
 // These families of codes are inferred from the names in EasyPost's list of errors.
@@ -95,8 +96,7 @@ func accountFault(r carrier.Result) carrier.AccountFault {
 
 // judge decides what an answer to a purchase proves.
 func (a *Adapter) judge(p carrier.Purchase, answer carrierhttp.Answer) carrier.Result {
-	// 200 is documented; 201 is what a purchase in one call is answered with.
-	if answer.Status == http.StatusOK || answer.Status == http.StatusCreated {
+	if answer.Succeeded() {
 		return a.judgeSuccess(p, answer)
 	}
 	c := readComplaint(answer)

@@ -51,7 +51,6 @@ func TestJudgeRefusals(t *testing.T) {
 		"500":                 {jsonAnswer(500, errorBody(codePostageFailure)), carrier.Unknown, codePostageFailure, false},
 		"503":                 {jsonAnswer(503, ``), carrier.Unknown, "http_503", false},
 		"302":                 {jsonAnswer(302, ``), carrier.Unknown, "http_302", false},
-		"202":                 {jsonAnswer(202, sold), carrier.Unknown, "http_202", false},
 		"200WithAnError":      {jsonAnswer(200, errorBody(codePostageFailure)), carrier.Unknown, carrierhttp.CodeMalformed, false},
 		"200NotSold":          {jsonAnswer(200, made), carrier.Unknown, codeNotSold, false},
 		"HalfSent":            {half, carrier.Unknown, "http_422", false},

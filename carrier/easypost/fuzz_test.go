@@ -47,7 +47,7 @@ func FuzzAnswer(f *testing.F) {
 				t.Fatalf("%d %q is taken for %s", status, body, r.Outcome)
 			}
 		case carrier.Bought:
-			if status != 200 && status != 201 || !whole || !answer.IsJSON() || !isSold(body, r.Label.CostUnknown) || r.Label.Cost.Cents > *p.Shipment.MaxCostCents {
+			if status/100 != 2 || !whole || !answer.IsJSON() || !isSold(body, r.Label.CostUnknown) || r.Label.Cost.Cents > *p.Shipment.MaxCostCents {
 				t.Fatalf("%d %s %q is taken for %+v", status, contentType, body, r.Label)
 			}
 		case carrier.Unknown: // is never wrong

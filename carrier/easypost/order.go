@@ -6,7 +6,6 @@ import (
 	"encoding/json/v2"
 	"errors"
 	"fmt"
-	"net/http"
 	"regexp"
 	"slices"
 
@@ -57,7 +56,7 @@ func (a *Adapter) encodeCreation(p carrier.Purchase) (route string, body []byte,
 
 // readOrder requires every piece to say whether it is sold.
 func readOrder(answer carrierhttp.Answer) (pieceOrder, error) {
-	if answer.Status != http.StatusOK && answer.Status != http.StatusCreated {
+	if !answer.Succeeded() {
 		return pieceOrder{}, answer.Err()
 	}
 	var o pieceOrder

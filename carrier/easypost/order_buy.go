@@ -41,10 +41,10 @@ func (a *Adapter) buyOrder(ctx context.Context, p carrier.Purchase, id string) c
 	switch {
 	case failed != nil:
 		return *failed
-	case answer.Status == http.StatusOK || answer.Status == http.StatusCreated:
-		return answer.Conclude(a.judgeOrder(p, id, answer), a.Sandbox())
+	case answer.Succeeded():
+		return answer.Conclude(a.judgeOrder(p, id, answer), p.Shipment, a.Sandbox())
 	}
-	refusal := answer.Conclude(a.judge(p, answer), a.Sandbox(), undecidedCodes...)
+	refusal := answer.Conclude(a.judge(p, answer), p.Shipment, a.Sandbox(), undecidedCodes...)
 	unread := slices.Contains([]int{http.StatusUnauthorized, http.StatusForbidden, http.StatusNotFound, http.StatusTooManyRequests}, answer.Status)
 	if refusal.Outcome == carrier.Unknown || unread {
 		return refusal

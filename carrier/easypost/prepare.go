@@ -50,7 +50,7 @@ func refused(outcome carrier.Outcome, code, message string) carrier.Preparation 
 // judgePrepared never knows an unknown: a shipment that may or may not have been made costs nothing. One
 // that comes back sold, which nothing that is sent asks for, is paid for all the same: it is looked up.
 func (a *Adapter) judgePrepared(p carrier.Purchase, answer carrierhttp.Answer) carrier.Preparation {
-	if answer.Status != http.StatusCreated && answer.Status != http.StatusOK {
+	if !answer.Succeeded() {
 		c := readComplaint(answer)
 		refusal := c.result(p, answer)
 		refusal.Outcome, refusal.AboutOrder = classifyPrepared(answer.Status, c.Code)

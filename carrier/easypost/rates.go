@@ -22,7 +22,7 @@ func (a *Adapter) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Rate
 	switch {
 	case err != nil:
 		return nil, err
-	case answer.Status != http.StatusOK && answer.Status != http.StatusCreated:
+	case !answer.Succeeded():
 		return nil, answer.RatesError(s)
 	case !answer.Decode(&quote) || quote.Rates.Unreadable:
 		return nil, carrierhttp.ErrUnreadableRates

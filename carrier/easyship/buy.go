@@ -22,5 +22,5 @@ func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	if failed != nil {
 		return *failed
 	}
-	return answer.Conclude(a.judge(p, answer), a.Sandbox(), codeNotYet)
+	return answer.Conclude(a.judge(p, answer), p.Shipment, a.Sandbox(), codeNotYet, "api_error", "internal_server_error")
 }

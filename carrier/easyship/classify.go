@@ -10,7 +10,7 @@ import (
 	"waybill/carrier/internal/carrierhttp"
 )
 
-// refusals is the whole table: an answer that is neither here nor a valid 200 or 201 is unknown. All codes
+// refusals is the whole table: an answer that is neither here nor a valid 2xx is unknown. All codes
 // are documented with their status (reference, "errors"); that nothing was bought then is inferred.
 //
 // Absent are api_error, which comes with 400 and says nothing of what was done before;
@@ -28,8 +28,7 @@ var refusals = carrierhttp.Refusals{
 
 // judge decides what an answer to a purchase proves.
 func (a *Adapter) judge(p carrier.Purchase, answer carrierhttp.Answer) carrier.Result {
-	switch answer.Status {
-	case http.StatusOK, http.StatusCreated, http.StatusAccepted:
+	if answer.Succeeded() {
 		return a.judgeSuccess(p, answer)
 	}
 	c := readComplaint(answer)

@@ -37,7 +37,7 @@ func TestJudgeRefusals(t *testing.T) {
 		"500":              {answer(500, failure("internal_server_error")), carrier.Unknown, "internal_server_error"},
 		"503":              {answer(503, ``), carrier.Unknown, "http_503"},
 		"302":              {answer(302, ``), carrier.Unknown, "http_302"},
-		"204":              {answer(204, ``), carrier.Unknown, "http_204"},
+		"204":              {answer(204, ``), carrier.Unknown, carrierhttp.CodeMalformed},
 		"200ErrorInside":   {answer(200, failure("invalid_content")), carrier.Unknown, carrierhttp.CodeMalformed},
 		"200Nothing":       {answer(200, `{}`), carrier.Unknown, carrierhttp.CodeMalformed},
 		"NULInCode":        {answer(500, failure(`a\u0000b`)), carrier.Unknown, "a b"},

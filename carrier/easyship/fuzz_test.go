@@ -60,7 +60,7 @@ func FuzzAnswer(f *testing.F) {
 			} `json:"shipment"`
 		}
 		s := &said.Shipment
-		if status != 200 && status != 201 || !whole || !a.IsJSON() || json.Unmarshal(body, &said) != nil || s.ID != r.Label.ID ||
+		if status/100 != 2 || !whole || !a.IsJSON() || json.Unmarshal(body, &said) != nil || s.ID != r.Label.ID ||
 			!slices.Contains([]string{"generated", "printed", "reported", "shipping_document_generated", "void_failed"}, s.State) ||
 			len(s.Trackings) == 0 || s.Trackings[0].Number == "" || s.Trackings[0].Number != r.Label.TrackingNo ||
 			s.Order.Number != p.Reference || r.Label.Cost.Currency != "USD" || r.Label.Cost.Cents > *p.Shipment.MaxCostCents ||

@@ -110,7 +110,7 @@ func (a *Adapter) judgeSuccess(p carrier.Purchase, answer carrierhttp.Answer) ca
 		result.Label = &label
 	}
 	switch {
-	case answer.Status == http.StatusAccepted || !slices.Contains(madeStates, s.State):
+	case answer.Status == http.StatusAccepted && err != nil || !slices.Contains(madeStates, s.State):
 		result.Code = codeNotYet
 		result.Message = carrierhttp.Redact(strings.TrimSuffix("the label is "+s.State+": "+s.lastFailure(), ": "), p.Shipment)
 	case err != nil:

@@ -64,7 +64,7 @@ func TestJudgeSuccess(t *testing.T) {
 				r := adapter().judge(goodPurchase(), answer(status, body))
 				adaptertest.RequireResult(t, r, tt.Code, tt.Evidence)
 			}
-			require.Equal(t, carrier.Unknown, adapter().judge(goodPurchase(), answer(202, body)).Outcome, "202 promises a label")
+			require.Equal(t, tt.Code == "" || tt.Code == adaptertest.Unpriced, adapter().judge(goodPurchase(), answer(202, body)).Outcome == carrier.Bought)
 		})
 	}
 }

@@ -33,7 +33,11 @@ func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	if a.Sandbox() {
 		result = a.acceptCanned(p, answer, result)
 	}
-	return answer.Conclude(result, a.Sandbox())
+	var understood []string
+	if !answer.Succeeded() && readErrors(answer).ownFailure() {
+		understood = append(understood, result.Code)
+	}
+	return answer.Conclude(result, p.Shipment, a.Sandbox(), understood...)
 }
 
 // acceptCanned takes a canned label from the sandbox for the order's own. FedEx selects such a response without regard to

@@ -12,7 +12,7 @@ import (
 	"waybill/carrier/internal/carrierhttp"
 )
 
-// refusals is the whole table: an answer that is neither here nor a valid 200 is unknown.
+// refusals is the whole table: an answer that is neither here nor a valid 2xx is unknown.
 //
 // Absent are every 5xx, of which 500 and 503 are declared and say nothing of what was done before; and
 // 404, which is declared for "no longer available" and comes from whatever stands in the carrier's place
@@ -47,7 +47,7 @@ const window = 10 * time.Second
 
 // judge decides what an answer to a purchase proves.
 func judge(p carrier.Purchase, currency string, a carrierhttp.Answer) carrier.Result {
-	if a.Status == http.StatusOK {
+	if a.Succeeded() {
 		return judgeSuccess(p, currency, a)
 	}
 	found := readErrors(a)
@@ -69,7 +69,7 @@ func judge(p carrier.Purchase, currency string, a carrierhttp.Answer) carrier.Re
 }
 
 func classify(status int, found complaints) carrier.Outcome {
-	if slices.ContainsFunc(found, func(e complaint) bool { return unsure.MatchString(e.Code) }) {
+	if found.ownFailure() {
 		return carrier.Unknown
 	}
 	return refusals.Classify(status, found.first().Code)
@@ -92,6 +92,11 @@ func readErrors(a carrierhttp.Answer) complaints {
 		return nil
 	}
 	return body.Errors
+}
+
+// ownFailure reports whether any of the errors is a failure of FedEx itself.
+func (c complaints) ownFailure() bool {
+	return slices.ContainsFunc(c, func(e complaint) bool { return unsure.MatchString(e.Code) })
 }
 
 func (c complaints) code(status int) string {

@@ -70,7 +70,7 @@ func FuzzAnswer(f *testing.F) {
 			price, ok := new(big.Rat).SetString(string(match[1]))
 			return ok && price.Sign() > 0 && price.Cmp(big.NewRat(r.Label.Cost.Cents, 100)) == 0
 		})
-		if status != 200 || !whole || !a.IsJSON() || stated == r.Label.CostUnknown ||
+		if status/100 != 2 || !whole || !a.IsJSON() || stated == r.Label.CostUnknown ||
 			r.Label.Cost.Cents > *p.Shipment.MaxCostCents || r.Label.TrackingNo == "" || r.Label.ID != r.Label.TrackingNo ||
 			!strings.Contains(string(body), r.Label.TrackingNo) {
 			t.Fatalf("%d %s %q is taken for %+v", status, contentType, body, r.Label)

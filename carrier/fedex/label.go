@@ -68,7 +68,7 @@ var (
 	echoPattern     = regexp.MustCompile(`^[!-~]{1,64}$`)
 )
 
-// judgeSuccess tells a label from an answer that only says 200. Any doubt is unknown, with what was read
+// judgeSuccess tells a label from an answer that only says 2xx. Any doubt is unknown, with what was read
 // as evidence: the label exists and may have been paid for.
 func judgeSuccess(p carrier.Purchase, currency string, a carrierhttp.Answer) carrier.Result {
 	result := carrier.Result{Outcome: carrier.Unknown, Answered: true}
@@ -87,7 +87,7 @@ func judgeSuccess(p carrier.Purchase, currency string, a carrierhttp.Answer) car
 	case readable && w.Output.JobID.Value != "" && (err != nil || label.TrackingNo == ""):
 		result.Code, result.Message = codeAsynchronous, "the carrier will make the label later, and names a job"
 	case !readable || err != nil:
-		result.Code, result.Message = carrierhttp.CodeMalformed, "the carrier responded 200 without a readable label"
+		result.Code, result.Message = carrierhttp.CodeMalformed, "the carrier responded without a readable label"
 	default:
 		result.Code, result.Message = compare(label, p, currency)
 	}

@@ -39,7 +39,11 @@ func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	if failed != nil {
 		return *failed
 	}
-	result := answer.Conclude(a.judge(p, answer), a.Sandbox(), codeProcessing, "invalid_status", "identifier_conflict")
+	result, understood := a.judge(p, answer), []string{codeProcessing}
+	if !answer.Succeeded() && readErrors(answer).explainDoubt() {
+		understood = append(understood, result.Code)
+	}
+	result = answer.Conclude(result, p.Shipment, a.Sandbox(), understood...)
 	if result.Outcome != carrier.Unknown && answer.Status >= http.StatusBadRequest && readErrors(answer).vagueRefusal(answer.Status) {
 		// A refusal without a specific code might mean that the shipment is already sold.
 		if sold, err := a.find(ctx, carrier.Query{Reference: p.Reference, RemoteID: p.RemoteID}); err != nil || len(sold) > 0 {

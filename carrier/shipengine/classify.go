@@ -83,6 +83,11 @@ func (c wireErrors) markCauses(s carrier.Shipment) wireErrors {
 	return c
 }
 
+// explainDoubt reports whether any error is a failure of ShipEngine or its carrier, or says that the shipment may be sold.
+func (c wireErrors) explainDoubt() bool {
+	return slices.ContainsFunc(c, func(e wireError) bool { return e.Type == "system" || byCode[e.Code].outcome == carrier.Unknown })
+}
+
 // vagueRefusal reports whether the errors refuse the order, and one has a code that byCode does not list.
 func (c wireErrors) vagueRefusal(status int) bool {
 	r := classify(status, c)
@@ -91,8 +96,7 @@ func (c wireErrors) vagueRefusal(status int) bool {
 
 // judge decides what an answer to a purchase proves.
 func (a *Adapter) judge(p carrier.Purchase, answer carrierhttp.Answer) carrier.Result {
-	// 200 is documented; 201 is accepted for what it says.
-	if answer.Status == http.StatusOK || answer.Status == http.StatusCreated {
+	if answer.Succeeded() {
 		return a.judgeSuccess(p, answer)
 	}
 	c := readErrors(answer).markCauses(p.Shipment)

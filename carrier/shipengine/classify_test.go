@@ -54,7 +54,6 @@ func TestJudgeRefusals(t *testing.T) {
 		"500":                 {jsonAnswer(500, errorBody("invalid_address")), carrier.Unknown, "invalid_address", false},
 		"502":                 {jsonAnswer(502, ``), carrier.Unknown, "http_502", false},
 		"302":                 {jsonAnswer(302, ``), carrier.Unknown, "http_302", false},
-		"202":                 {jsonAnswer(202, sold), carrier.Unknown, "http_202", false},
 		"200WithErrors":       {jsonAnswer(200, errorBody("invalid_address")), carrier.Unknown, carrierhttp.CodeMalformed, false},
 		"400WithoutErrors":    {jsonAnswer(400, errorBody()), carrier.Unknown, "http_400", false},
 		"HalfSent":            {half, carrier.Unknown, "http_400", false},

@@ -54,7 +54,7 @@ func FuzzAnswer(f *testing.F) {
 		carriertest.RequireSafe(t, r.Code, r.Message)
 		switch r.Outcome {
 		case carrier.NotBought:
-			made := status == 200 || status == 201
+			made := status/100 == 2
 			if made && (text(members(body)["status"]) != "error" || text(members(body)["tracking_number"]) != "") || !made && (status < 400 || status > 499) {
 				t.Fatalf("%d %q is taken for not bought", status, body)
 			}
@@ -63,7 +63,7 @@ func FuzzAnswer(f *testing.F) {
 				t.Fatalf("%d %q is taken for a refusal", status, body)
 			}
 		case carrier.Bought:
-			if status != 200 && status != 201 || !whole || !answer.IsJSON() || !isSold(body, r.Label.CostUnknown) || r.Label.Cost.Cents > *p.Shipment.MaxCostCents {
+			if status/100 != 2 || !whole || !answer.IsJSON() || !isSold(body, r.Label.CostUnknown) || r.Label.Cost.Cents > *p.Shipment.MaxCostCents {
 				t.Fatalf("%d %s %q is taken for %+v", status, contentType, body, r.Label)
 			}
 		case carrier.Unknown: // is never wrong

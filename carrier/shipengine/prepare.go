@@ -58,7 +58,7 @@ func refused(outcome carrier.Outcome, code, message string) carrier.Preparation 
 // judgePrepared reads the answer to the first step, and tells whether the shipment may be there already.
 // It never knows an unknown: a shipment that may or may not have been made costs nothing.
 func (a *Adapter) judgePrepared(p carrier.Purchase, answer carrierhttp.Answer) (made carrier.Preparation, recoverable bool) {
-	if answer.Status != http.StatusOK && answer.Status != http.StatusCreated {
+	if !answer.Succeeded() {
 		c := readErrors(answer).markCauses(p.Shipment)
 		refusal := c.result(p, answer)
 		refusal.Outcome, refusal.AboutOrder = classifyPrepared(answer.Status, c)

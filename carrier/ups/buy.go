@@ -26,7 +26,7 @@ func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 		return *failed
 	}
 	answer = a.tokens.Observe(token, answer)
-	return answer.Conclude(a.judge(p, answer), a.Sandbox(), unknownCodes...)
+	return answer.Conclude(a.judge(p, answer), p.Shipment, a.Sandbox(), unknownCodes...)
 }
 
 type shipResponse struct {
@@ -54,7 +54,7 @@ type shipPackage struct {
 }
 
 func (a *Adapter) judge(p carrier.Purchase, answer carrierhttp.Answer) carrier.Result {
-	if answer.Status != http.StatusOK {
+	if !answer.Succeeded() {
 		return judgeRefusal(p.Shipment, answer)
 	}
 	var body struct {

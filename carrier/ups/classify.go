@@ -42,7 +42,7 @@ func readError(a carrierhttp.Answer) wireError {
 	return e
 }
 
-// judgeRefusal classifies a response other than 200.
+// judgeRefusal classifies a response other than 2xx.
 func judgeRefusal(s carrier.Shipment, a carrierhttp.Answer) carrier.Result {
 	e := readError(a)
 	r := carrier.Result{

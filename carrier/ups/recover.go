@@ -54,7 +54,7 @@ func (a *Adapter) recoverLabels(ctx context.Context, query object, reference str
 		return nil, fmt.Errorf("%w (error %s)", recoveryErrors[code], code)
 	case answer.Status == http.StatusUnauthorized, answer.Status == http.StatusForbidden:
 		return nil, fmt.Errorf("%w: label recovery error %s", carrier.ErrSearchRefused, cmp.Or(code, answer.Code()))
-	case answer.Status != http.StatusOK:
+	case !answer.Succeeded():
 		return nil, fmt.Errorf("label recovery error %s: %w", cmp.Or(code, answer.Code()), answer.Err())
 	case !answer.Decode(&body) || len(body.Found.Labels)+len(body.Found.Candidates) == 0:
 		return nil, errors.New("the label recovery response is not readable")

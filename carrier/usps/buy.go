@@ -36,7 +36,7 @@ func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	if result.Outcome == carrier.Rejected && a.expired(p) {
 		return runOut() // The date passed during the call, which may be why it was refused.
 	}
-	return answer.Conclude(result, a.Sandbox())
+	return answer.Conclude(result, p.Shipment, a.Sandbox())
 }
 
 const keyHeader = "X-Idempotency-Key"

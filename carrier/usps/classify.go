@@ -12,7 +12,7 @@ import (
 	"waybill/carrier/internal/carrierhttp"
 )
 
-// refusals is the whole table: an answer that is neither here nor a valid 200 is unknown.
+// refusals is the whole table: an answer that is neither here nor a valid 2xx is unknown.
 //
 // Absent are 503, which the vendor says to repeat with the same key, so that the call may have bought;
 // every other 5xx; and 404 and 405, which are not documented for a purchase. There is no row for a key
@@ -47,7 +47,7 @@ var addressCheckCodes = []string{"160311", "160312"}
 
 // judge decides what an answer to a purchase proves.
 func judge(p carrier.Purchase, a carrierhttp.Answer) carrier.Result {
-	if a.Status == http.StatusOK || a.Status == http.StatusCreated && abroad(p.Shipment) {
+	if a.Succeeded() {
 		return judgeSuccess(p, flatten(a))
 	}
 	c, _ := readComplaint(a)
@@ -135,7 +135,7 @@ func (c complaint) fault() carrier.AccountFault {
 	return ""
 }
 
-// refusalError describes a response other than 200. It wraps a [*carrier.AccountError] if the account is at fault.
+// refusalError describes a response other than 2xx. It wraps a [*carrier.AccountError] if the account is at fault.
 func refusalError(a carrierhttp.Answer) error {
 	c, documented := readComplaint(a)
 	code := c.code(a.Status)

@@ -34,7 +34,6 @@ func TestJudgeRefusals(t *testing.T) {
 		"500":               {answer(500, refused), carrier.Unknown, "160001"},
 		"404":               {answer(404, refused), carrier.Unknown, "160001"},
 		"409":               {answer(409, refused), carrier.Unknown, "160001"},
-		"201NotDocumented":  {answer(201, goodLabel), carrier.Unknown, "http_201"},
 		"302":               {answer(302, ``), carrier.Unknown, "http_302"},
 		"200ErrorInside":    {answer(200, refused), carrier.Unknown, carrierhttp.CodeMalformed},
 		"NULInCode":         {answer(400, `{"error": {"code": "400", "errors": [{"code": "a\u0000b"}]}}`), carrier.Rejected, "a b"},

@@ -22,7 +22,7 @@ func (a *Adapter) Document(ctx context.Context, r carrier.DocumentRequest) (carr
 	switch {
 	case err != nil:
 		return carrier.Document{}, fmt.Errorf("reprinting: %w", err)
-	case answer.Status != http.StatusOK:
+	case !answer.Succeeded():
 		return carrier.Document{}, fmt.Errorf("reprinting: %w", refusalError(answer))
 	}
 	w, ok := readReprint(answer)
@@ -42,7 +42,7 @@ func (a *Adapter) Document(ctx context.Context, r carrier.DocumentRequest) (carr
 // reprintRoute serves outbound and return labels.
 const reprintRoute = "label-reprint"
 
-// reprint requests a label again. The key may be empty. A 200 that is cut off or is not JSON is an error.
+// reprint requests a label again. The key may be empty. A 2xx that is cut off or is not JSON is an error.
 func (a *Adapter) reprint(ctx context.Context, imageType, key string, segments ...string) (carrierhttp.Answer, error) {
 	tokens, err := a.authorise(ctx)
 	if err != nil {
@@ -54,7 +54,7 @@ func (a *Adapter) reprint(ctx context.Context, imageType, key string, segments .
 	}
 	answer, err := a.client.DoJSON(req, map[string]image{"imageInfo": {Type: imageType, Label: label4x6}})
 	answer = flatten(a.observe(tokens, answer))
-	if err == nil && answer.Status == http.StatusOK && (!answer.Whole || !answer.IsJSON()) {
+	if err == nil && answer.Succeeded() && (!answer.Whole || !answer.IsJSON()) {
 		err = errors.New("the response was cut off, or is not the carrier's")
 	}
 	return answer, err

@@ -77,7 +77,7 @@ func (a *Adapter) reprintByKey(ctx context.Context, q carrier.Query) ([]carrier.
 	if err != nil {
 		return nil, fmt.Errorf("reprinting by key: %w", err)
 	}
-	if answer.Status == http.StatusOK {
+	if answer.Succeeded() {
 		return a.recovered(q, answer)
 	}
 	c, _ := readComplaint(answer)

@@ -92,7 +92,7 @@ func FuzzAnswer(f *testing.F) {
 			err = json.Unmarshal(members["trackingNumber"], &tracking)
 		}
 		sum, priced := total(members)
-		if status != 200 || !whole || !a.IsJSON() || err != nil || tracking == "" || r.Label.TrackingNo != tracking ||
+		if status/100 != 2 || !whole || !a.IsJSON() || err != nil || tracking == "" || r.Label.TrackingNo != tracking ||
 			!r.Label.CostUnknown && (!priced || sum.Cmp(big.NewRat(r.Label.Cost.Cents, 100)) != 0) || r.Label.Cost.Cents > *p.Shipment.MaxCostCents {
 			t.Fatalf("%d %s %q is taken for %+v", status, contentType, body, r.Label)
 		}

@@ -45,7 +45,7 @@ var errNotALabel = errors.New("not a complete label")
 // trackingPattern holds nothing that could make another path of it.
 var trackingPattern = regexp.MustCompile(`^[A-Za-z0-9]{1,34}$`)
 
-// judgeSuccess tells a label from an answer that only says 200. Any doubt is unknown, with what was
+// judgeSuccess tells a label from an answer that only says 2xx. Any doubt is unknown, with what was
 // read as evidence: the label exists and may have been paid for.
 func judgeSuccess(p carrier.Purchase, a carrierhttp.Answer) carrier.Result {
 	label, err := readLabel(p, a)
@@ -54,7 +54,7 @@ func judgeSuccess(p carrier.Purchase, a carrierhttp.Answer) carrier.Result {
 			Outcome:  carrier.Unknown,
 			Label:    readTrackingNo(p, a),
 			Code:     carrierhttp.CodeMalformed,
-			Message:  "the carrier responded 200 without a readable label",
+			Message:  "the carrier responded without a readable label",
 			Answered: true,
 		}
 	}

@@ -150,7 +150,7 @@ func (a *Adapter) authorisePayment(ctx context.Context, access string) (string, 
 	if err != nil {
 		return "", err
 	}
-	if answer.Status != http.StatusOK {
+	if !answer.Succeeded() {
 		return "", paymentError(a.tokens.Observe(access, answer))
 	}
 	var authorised struct {

@@ -33,6 +33,9 @@ type Answer struct {
 	denied bool
 }
 
+// Succeeded reports whether the status is any 2xx. Carriers change between these without notice, so the body decides.
+func (a Answer) Succeeded() bool { return a.Status/100 == 2 }
+
 // readAnswer takes the response in, to its end so that the connection can serve again.
 func readAnswer(resp *http.Response) Answer {
 	limit := answerLimit(resp.Request)

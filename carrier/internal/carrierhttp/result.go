@@ -102,14 +102,14 @@ func (a Answer) Refusal(r carrier.Result) carrier.Result {
 // Conclude completes an adapter's classification of a purchase response. It sets the account fault,
 // marks sandbox labels, and attaches an excerpt if the outcome is unknown because the response was
 // not understood. The codes in understood are unknown outcomes that the adapter recognises.
-func (a Answer) Conclude(r carrier.Result, sandbox bool, understood ...string) carrier.Result {
+func (a Answer) Conclude(r carrier.Result, s carrier.Shipment, sandbox bool, understood ...string) carrier.Result {
 	if r.Label != nil && sandbox {
 		r.Label.Test = true
 	}
 	recognised := slices.Contains(understood, r.Code) ||
 		r.Code == carrier.CodeOverPrice || r.Code == carrier.CodePaidButFailed || r.Code == carrier.CodeKeyMismatch
 	outage := !a.Whole || a.Status >= http.StatusInternalServerError || a.Status == http.StatusRequestTimeout ||
-		a.Status >= http.StatusBadRequest && mentions(outagePattern, a.UnredactedReason(), carrier.Shipment{})
+		a.Status >= http.StatusBadRequest && MentionsFailure(a.UnredactedReason(), s)
 	if r.Outcome == carrier.Unknown && !recognised && !outage {
 		mediaType, _, _ := mime.ParseMediaType(a.Header.Get("Content-Type"))
 		r.Unreadable = &carrier.UnreadableResponse{

@@ -5,7 +5,6 @@ import (
 	"context"
 	"fmt"
 	"net/http"
-	"slices"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
@@ -26,12 +25,12 @@ func (a *Client) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	if failed != nil {
 		return *failed
 	}
-	return answer.Conclude(a.dialect.judge(p, a.cfg.Currency, answer), false)
+	return answer.Conclude(a.dialect.judge(p, a.cfg.Currency, answer), p.Shipment, false)
 }
 
 // judge decides what a response to a purchase proves.
 func (d Dialect) judge(p carrier.Purchase, currency string, a carrierhttp.Answer) carrier.Result {
-	if slices.Contains(d.sold, a.Status) {
+	if a.Succeeded() {
 		return judgeSuccess(p, currency, a)
 	}
 	complaint := readComplaint(a)

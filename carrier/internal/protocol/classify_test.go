@@ -36,7 +36,6 @@ func TestJudgeRefusals(t *testing.T) {
 		"404":                 {jsonAnswer(404, documented), carrier.Unknown, "address_undeliverable"},
 		"409KeyInUse":         {jsonAnswer(409, `{"code": "key_mismatch", "message": ""}`), carrier.Unknown, "key_mismatch"},
 		"302":                 {jsonAnswer(302, ``), carrier.Unknown, "http_302"},
-		"200IsNotDocumented":  {jsonAnswer(200, goodLabel), carrier.Unknown, "http_200"},
 		"DuplicateNames":      {jsonAnswer(422, `{"code": "a", "code": "b"}`), carrier.Unknown, "http_422"},
 		"NULInCodeIsHarmless": {jsonAnswer(422, `{"code": "a\u0000b"}`), carrier.Rejected, "a b"},
 	} {

@@ -16,23 +16,18 @@ type Dialect struct {
 	// proves returns what an error response proves about a purchase.
 	proves func(carrierhttp.Answer, complaint) carrier.Outcome
 
-	// sold lists the statuses of a response that has a label.
-	sold []int
-
 	alwaysSendsKey bool
 }
 
 // Version1 is the published protocol.
 func Version1() Dialect {
-	return Dialect{
-		adapt: func(*order, http.Header) {}, proves: statedOutcome, sold: []int{http.StatusCreated, http.StatusOK}, alwaysSendsKey: true,
-	}
+	return Dialect{adapt: func(*order, http.Header) {}, proves: statedOutcome, alwaysSendsKey: true}
 }
 
 // Simulator is the protocol as kind sim speaks it. Its servers refuse fields that they do not know, compare the
 // bytes of a repeated order, and need not state an outcome, so it must not change.
 func Simulator() Dialect {
-	return Dialect{adapt: simulatorOrder, proves: simulatorOutcome, sold: []int{http.StatusCreated}}
+	return Dialect{adapt: simulatorOrder, proves: simulatorOutcome}
 }
 
 // statedOutcome accepts only the connector's explicit statement that nothing was sold. A status is no proof, because a

@@ -75,7 +75,7 @@ func FuzzAnswer(f *testing.F) {
 		members, complete := isLabel(body)
 		cost, _ := number(members["cost_cents"])
 		switch {
-		case status != 201, !whole, !a.IsJSON(), !complete,
+		case status/100 != 2, !whole, !a.IsJSON(), !complete,
 			text(members["reference"]) != p.Reference,
 			text(members["service"]) != p.Shipment.Service,
 			text(members["currency"]) != "USD",

@@ -42,7 +42,7 @@ type wireLabel struct {
 	ShipTo carrierhttp.Optional[*carrier.Address] `json:"ship_to"`
 }
 
-// judgeSuccess tells a label from an answer that only says 201. Any doubt is unknown, with what was
+// judgeSuccess tells a label from an answer that only says 2xx. Any doubt is unknown, with what was
 // read as evidence: the label exists and may have been paid for.
 func judgeSuccess(p carrier.Purchase, currency string, a carrierhttp.Answer) carrier.Result {
 	var w wireLabel

@@ -82,7 +82,7 @@ paths:
                 service: {$ref: "#/components/schemas/Service"}
       responses:
         "201":
-          description: The label was bought, by this request or by an earlier one with the same key. Waybill also accepts status 200.
+          description: The label was bought, by this request or by an earlier one with the same key. Waybill accepts a label with any 2xx status.
           content:
             application/json:
               schema: {$ref: "#/components/schemas/Label"}
