@@ -26,6 +26,9 @@ type Options struct {
 
 	// DryIce is the weight of the dry ice in nanograms, like [Measures.Weight]. The parcel's weight includes it.
 	DryIce int64 `json:"dry_ice_ng,omitzero"`
+
+	// ShipToConfirmed asks a carrier that checks addresses to accept ShipTo even if it does not know it. Others ignore it.
+	ShipToConfirmed bool `json:"ship_to_confirmed,omitzero"`
 }
 
 // The signature options.

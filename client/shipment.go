@@ -7,6 +7,9 @@ type ShipmentOptions struct {
 	Weight     Weight `json:"weight,omitzero"`
 	Dimensions Size   `json:"dimensions,omitzero"`
 
+	// ShipToConfirmed states that ShipTo is correct, so that USPS sells the label even if it does not know the address.
+	ShipToConfirmed bool `json:"ship_to_confirmed,omitzero"`
+
 	// Pieces makes a multi-piece shipment. It replaces the weight, dimensions and insured value.
 	Pieces *Pieces `json:"pieces,omitzero"`
 

@@ -21,6 +21,7 @@ type refusal struct {
 const (
 	codeNotFound       = "NOT_FOUND"
 	codePostageFailure = "SHIPMENT.POSTAGE.FAILURE"
+	codeUnknownAddress = "ADDRESS.VERIFY.FAILURE"
 )
 
 // refusals is the whole table: an answer that is neither here nor a sold shipment is unknown.
@@ -54,7 +55,7 @@ var refusals = []refusal{
 	// Codes seen in clients, inferred from their names: the order was found wanting before it was sold.
 	{http.StatusUnprocessableEntity, "PARAMETER.REQUIRED", carrier.Rejected, false, false},
 	{http.StatusUnprocessableEntity, "PARAMETER.INVALID", carrier.Rejected, false, false},
-	{http.StatusUnprocessableEntity, "ADDRESS.VERIFY.FAILURE", carrier.Rejected, false, false},
+	{http.StatusUnprocessableEntity, codeUnknownAddress, carrier.Rejected, false, false},
 	{http.StatusUnprocessableEntity, "SHIPMENT.INVALID", carrier.Rejected, false, false},
 	{http.StatusUnprocessableEntity, "SHIPMENT.INVALID_PARAMS", carrier.Rejected, false, false},
 	{http.StatusUnprocessableEntity, "SHIPMENT.OPTIONS.INVALID", carrier.Rejected, false, false},
@@ -104,7 +105,11 @@ func (a *Adapter) judge(p carrier.Purchase, answer carrierhttp.Answer) carrier.R
 	result := c.result(p, answer)
 	result.Outcome, result.Renew, result.AboutOrder = row.outcome, row.renew, row.order
 	result.AccountFault = accountFault(result)
-	return answer.AttributePurchase(result, p.Shipment)
+	result = answer.AttributePurchase(result, p.Shipment)
+	if result.Outcome == carrier.Rejected && c.Code == codeUnknownAddress && a.canSkipAddressCheck(p.Shipment) && !p.Shipment.ShipToConfirmed {
+		result.Message = carrierhttp.SuggestConfirmation(result.Message)
+	}
+	return result
 }
 
 // result is what an error answer says, before it is judged.

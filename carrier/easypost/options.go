@@ -26,6 +26,12 @@ var (
 	specialRates = map[string]string{"MediaMail": "USPS.MEDIAMAIL", "LibraryMail": "USPS.LIBRARYMAIL"}
 )
 
+// canSkipAddressCheck reports whether address_validation_level would apply to the recipient. EasyPost documents the option
+// only for USPS. It checks to_address, which is the sender of a return.
+func (a *Adapter) canSkipAddressCheck(s carrier.Shipment) bool {
+	return a.company() == "usps" && !s.Return
+}
+
 // addOptions adds nothing for a shipment without options, which keeps [carrier.RequestFormat1].
 func (w *orderedShipment) addOptions(s carrier.Shipment) {
 	maps.Copy(w.Options, object{

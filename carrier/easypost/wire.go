@@ -79,6 +79,9 @@ func (a *Adapter) newShipment(reference string, s carrier.Shipment) orderedShipm
 	}
 	w.addOptions(s)
 	w.addGoods(a.company(), s)
+	if s.ShipToConfirmed && a.canSkipAddressCheck(s) {
+		w.Options["address_validation_level"] = "0"
+	}
 	return w
 }
 

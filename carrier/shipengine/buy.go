@@ -16,6 +16,9 @@ type purchase struct {
 	LabelFormat       string `json:"label_format"`
 	LabelLayout       string `json:"label_layout"`
 	LabelDownloadType string `json:"label_download_type"`
+
+	// ValidateAddress has no documented default on this route.
+	ValidateAddress string `json:"validate_address,omitzero"`
 }
 
 // Buy implements [carrier.Carrier]: it buys a label for the shipment that Prepare has made. The order
@@ -26,11 +29,15 @@ func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 		result.Renew, result.AboutOrder = true, true
 		return result
 	}
-	body, err := json.Marshal(purchase{
+	order := purchase{
 		LabelFormat:       string(p.Shipment.Format),
 		LabelLayout:       cmp.Or(layouts[p.Shipment.LabelSize], "4x6"),
 		LabelDownloadType: "url",
-	})
+	}
+	if p.Shipment.ShipToConfirmed {
+		order.ValidateAddress = "no_validation"
+	}
+	body, err := json.Marshal(order)
 	if err != nil {
 		return carrierhttp.NotSent("the request could not be written")
 	}

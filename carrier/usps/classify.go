@@ -74,20 +74,28 @@ func judge(p carrier.Purchase, a carrierhttp.Answer) carrier.Result {
 		message := strings.ReplaceAll(a.UnredactedReason(), "Unknown error when confirming address", "")
 		return carrierhttp.AttributeUnsold(result, message, p.Shipment)
 	}
-	return a.AttributePurchase(result, p.Shipment)
+	if result = a.AttributePurchase(result, p.Shipment); result.Outcome == carrier.Rejected {
+		result.Message = c.withRemedy(result.Message, p.Shipment)
+	}
+	return result
 }
 
 // complaint is the API's error body.
 type complaint struct {
 	Error struct {
-		Code    string `json:"code"`
-		Message string `json:"message"`
-		Errors  []struct {
-			Code   string `json:"code"`
-			Title  string `json:"title"`
-			Detail string `json:"detail"`
-		} `json:"errors"`
+		Code    string        `json:"code"`
+		Message string        `json:"message"`
+		Errors  []errorDetail `json:"errors"`
 	} `json:"error"`
+}
+
+type errorDetail struct {
+	Code   string `json:"code"`
+	Title  string `json:"title"`
+	Detail string `json:"detail"`
+	Source carrierhttp.Optional[struct {
+		Parameter string `json:"parameter"`
+	}] `json:"source"`
 }
 
 // readComplaint also tells whether the answer was one.

@@ -110,6 +110,7 @@ func prepaysDuties(s carrier.Shipment) bool {
 // Saturday delivery needs no field: USPS always delivers then.
 func (o *order) addOptions(s carrier.Shipment) {
 	p, to := &o.Package, addressOrFirm(s.ShipTo)
+	to.Unchecked = skipsAddressCheck(s)
 	o.To, o.From = to, addressOrFirm(s.ShipFrom)
 	p.Packaging, p.Shape = cmp.Or(s.Packaging, "VARIABLE"), "RECTANGULAR"
 	p.Category = categoryOf(s)

@@ -40,6 +40,7 @@ type address struct {
 	ZIP       string `json:"ZIPCode"`
 	Plus4     string `json:"ZIPPlus4,omitzero"`
 	Phone     string `json:"phone,omitzero"`
+	Unchecked bool   `json:"ignoreBadAddress,omitzero"`
 }
 
 type parcel struct {

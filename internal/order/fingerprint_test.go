@@ -120,6 +120,7 @@ func TestFingerprintSeesEveryMember(t *testing.T) {
 		{`"max_cost_cents": 2500`, `"max_cost_cents": 2501`},
 		{`, "max_cost_cents": 2500`, ``},
 		{`"max_cost_cents": 2500`, `"max_cost_cents": 2500, "void_previous": true`},
+		{`"max_cost_cents": 2500`, `"max_cost_cents": 2500, "ship_to_confirmed": true`},
 		{`"max_cost_cents": 2500`, `"max_cost_cents": 2500, "priority": "high"`},
 		{`"max_cost_cents": 2500`, `"max_cost_cents": 2500, "priority": "normal"`},
 	} {
@@ -127,6 +128,14 @@ func TestFingerprintSeesEveryMember(t *testing.T) {
 		hash := mustDecode(t, strings.Replace(validBody, change[0], change[1], 1)).fingerprint()
 		require.Empty(t, seen[hash], "%s is like %s", change[1], seen[hash])
 		seen[hash] = change[1]
+	}
+}
+
+func TestUnconfirmedAddressIsNotInTheFingerprint(t *testing.T) {
+	t.Parallel()
+	for _, value := range []string{"false", "null"} {
+		body := strings.Replace(validBody, `"parcel_no": 1`, `"parcel_no": 1, "ship_to_confirmed": `+value, 1)
+		require.Equal(t, mustDecode(t, validBody).fingerprint(), mustDecode(t, body).fingerprint())
 	}
 }
 

@@ -22,6 +22,7 @@ type wireOptions struct {
 	DangerousGoods   carrier.DangerousGoods `json:"dangerous_goods,omitzero"`
 	Alcohol          carrier.Alcohol        `json:"alcohol,omitzero"`
 	DryIce           int64                  `json:"-"` // A request gives a value and a unit, in DryIceWeight.
+	ShipToConfirmed  bool                   `json:"ship_to_confirmed,omitzero"`
 }
 
 // optionFields are the options of a request, a fingerprint and a stored order.

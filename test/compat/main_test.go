@@ -110,6 +110,10 @@ func TestReleases(t *testing.T) {
 			run("PlacesKeepTheirBytes", testPlacesKeepTheirBytes)
 			run("WorkerLeavesNewPlaces", testWorkerLeavesNewPlaces)
 		}
+		// This is the last release that does not know ship_to_confirmed.
+		if commit(released) == "eb30429c" {
+			run("WorkerLeavesConfirmedAddresses", testWorkerLeavesConfirmedAddresses)
+		}
 		if isPrevious(t, released) {
 			run("NightlyRunAfterRollback", testNightlyRunAfterRollback)
 			run("WorkerUsesNoSkippedAlternative", testWorkerUsesNoSkippedAlternative)

@@ -48,6 +48,7 @@ func (d Dialect) encodeOrder(p carrier.Purchase, header http.Header) ([]byte, er
 			MaxCostCents: s.MaxCostCents, PayOnUse: s.PayOnUse,
 		},
 	}
+	o.Options.ShipToConfirmed = false // The protocol has no such option, and a server may refuse unknown fields.
 	if s.Pieces != nil {
 		o.Pieces = slices.Clone(*s.Pieces)
 	}

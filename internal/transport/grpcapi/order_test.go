@@ -45,6 +45,7 @@ func TestDeclarationsAndAReturnAddressAreReadBack(t *testing.T) {
 		"2": `"dry_ice": {"value": 2.5, "unit": "UNIT_OZ"}`,
 		"3": `"alcohol": "licensee"`,
 		"4": strings.Replace(recipient, "ship_to", "return_address", 1),
+		"5": `"ship_to_confirmed": true`,
 	} {
 		sent := parseOrder(t, `{"order_id": "`+id+`", "parcel_no": 1, "service": "ground", "weight_g": 900, `+field+`, `+recipient+`}`)
 		intentID := r.accept(&waybillv1.CreateLabelRequest{RequestId: id, Order: sent, ReturnImmediately: true})
@@ -53,6 +54,7 @@ func TestDeclarationsAndAReturnAddressAreReadBack(t *testing.T) {
 		o := got.GetOrder()
 		require.True(t, proto.Equal(parseOrder(t, "{"+field+"}"), &waybillv1.Order{
 			DangerousGoods: o.GetDangerousGoods(), DryIce: o.GetDryIce(), Alcohol: o.GetAlcohol(), ReturnAddress: o.GetReturnAddress(),
+			ShipToConfirmed: o.GetShipToConfirmed(),
 		}), "%v", o)
 	}
 }

@@ -110,6 +110,7 @@ func (red *redactor) shipment(s carrier.Shipment) carrier.Shipment {
 		Options: carrier.Options{
 			Signature: s.Signature, InsuredValue: s.InsuredValue, SaturdayDelivery: s.SaturdayDelivery, Packaging: s.Packaging,
 			LabelSize: s.LabelSize, LabelDPI: s.LabelDPI, Return: s.Return, DangerousGoods: s.DangerousGoods, DryIce: s.DryIce, Alcohol: s.Alcohol,
+			ShipToConfirmed: s.ShipToConfirmed,
 		},
 	}
 	if s.ReturnAddress != nil {

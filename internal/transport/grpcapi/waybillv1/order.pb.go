@@ -368,8 +368,10 @@ type Order struct {
 	Alcohol string `protobuf:"bytes,36,opt,name=alcohol,proto3" json:"alcohol,omitempty"`
 	// Receives an undeliverable parcel instead of ship_from, which still sets the price.
 	ReturnAddress *Address `protobuf:"bytes,37,opt,name=return_address,json=returnAddress,proto3" json:"return_address,omitempty"`
-	unknownFields protoimpl.UnknownFields
-	sizeCache     protoimpl.SizeCache
+	// States that ship_to is correct, so that a carrier that checks addresses sells the label even if it does not know this one.
+	ShipToConfirmed bool `protobuf:"varint,38,opt,name=ship_to_confirmed,json=shipToConfirmed,proto3" json:"ship_to_confirmed,omitempty"`
+	unknownFields   protoimpl.UnknownFields
+	sizeCache       protoimpl.SizeCache
 }
 
 func (x *Order) Reset() {
@@ -670,6 +672,13 @@ func (x *Order) GetReturnAddress() *Address {
 		return x.ReturnAddress
 	}
 	return nil
+}
+
+func (x *Order) GetShipToConfirmed() bool {
+	if x != nil {
+		return x.ShipToConfirmed
+	}
+	return false
 }
 
 type isOrder_Id interface {
@@ -1756,7 +1765,7 @@ var File_waybill_v1_order_proto protoreflect.FileDescriptor
 const file_waybill_v1_order_proto_rawDesc = "" +
 	"\n" +
 	"\x16waybill/v1/order.proto\x12\n" +
-	"waybill.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\xc7\f\n" +
+	"waybill.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\xf3\f\n" +
 	"\x05Order\x12\x1b\n" +
 	"\border_id\x18\x01 \x01(\tH\x00R\aorderId\x12#\n" +
 	"\forder_number\x18\x02 \x01(\x03H\x00R\vorderNumber\x12\x12\n" +
@@ -1800,7 +1809,8 @@ const file_waybill_v1_order_proto_rawDesc = "" +
 	"\x0fdangerous_goods\x18\" \x01(\tR\x0edangerousGoods\x12+\n" +
 	"\adry_ice\x18# \x01(\v2\x12.waybill.v1.WeightR\x06dryIce\x12\x18\n" +
 	"\aalcohol\x18$ \x01(\tR\aalcohol\x12:\n" +
-	"\x0ereturn_address\x18% \x01(\v2\x13.waybill.v1.AddressR\rreturnAddress\x1a;\n" +
+	"\x0ereturn_address\x18% \x01(\v2\x13.waybill.v1.AddressR\rreturnAddress\x12*\n" +
+	"\x11ship_to_confirmed\x18& \x01(\bR\x0fshipToConfirmed\x1a;\n" +
 	"\rMetadataEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x04\n" +

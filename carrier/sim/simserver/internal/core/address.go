@@ -19,6 +19,9 @@ type Paths struct {
 	// Return is the address that is printed as the sender. Goods is a list, which may be nested.
 	Return, Goods string
 
+	// Unchecked exists in a request that waives the check of the recipient's street.
+	Unchecked string
+
 	// Address is eight space-separated paths below From and To: name, company, two street lines, city,
 	// state, postal code and country. The values of a list are joined.
 	Address string
@@ -67,11 +70,11 @@ var (
 
 // serves reports whether a real carrier would accept the route. It checks the destination only from the US and within the UK.
 func (d Dialect) serves(o ledger.Order, request []byte) bool {
-	if shipsTo(o, undeliverableStreet) {
-		return false
-	}
 	if d.Paths == nil {
-		return true
+		return !shipsTo(o, undeliverableStreet)
+	}
+	if shipsTo(o, undeliverableStreet) && !gjson.GetBytes(request, d.Paths.Unchecked).Exists() {
+		return false
 	}
 	if postalService.MatchString(o.Service) && !wire.OneOf(o.ShipFrom.Country, "US PR VI GU AS MP FM MH PW") {
 		return false

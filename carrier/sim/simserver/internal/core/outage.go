@@ -9,7 +9,7 @@ import (
 	"waybill/carrier/sim/simserver/internal/wire"
 )
 
-// A destination on one of these streets always fails, so that good and bad orders can be mixed.
+// A destination on one of these streets fails, so that good and bad orders can be mixed.
 const (
 	undeliverableStreet = "Undeliverable Street"
 	unratableStreet     = "Unratable Street"

@@ -74,6 +74,8 @@ func dialect(status int) core.Dialect {
 			Goods:   `options.[hazmat,dry_ice_weight,alcohol]`,
 			Printed: "options.[print_custom_1,print_custom_2]",
 			Customs: "customs_info",
+
+			Unchecked: "options.address_validation_level",
 		},
 	}
 }

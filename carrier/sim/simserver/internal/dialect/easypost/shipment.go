@@ -79,6 +79,7 @@ type options struct {
 	PrintCustom1 string `json:"print_custom_1,omitzero"`
 	PrintCustom2 string `json:"print_custom_2,omitzero"`
 	PrintCustom3 string `json:"print_custom_3,omitzero"`
+	Validation   string `json:"address_validation_level,omitzero"`
 
 	Confirmation jsontext.Value `json:"delivery_confirmation,omitzero"`
 	Saturday     jsontext.Value `json:"saturday_delivery,omitzero"`

@@ -166,6 +166,9 @@ var rules = []rule{
 		return strings.HasPrefix(f.packaging, "CUBIC") && !wire.OneOf(f.class, "USPS_GROUND_ADVANTAGE PRIORITY_MAIL")
 	}},
 
+	{"", "toAddress.ZIPPlus4", "A return with ignoreBadAddress needs it.", func(f facts) bool {
+		return f.route == returnRoute && f.body.Get("toAddress.ignoreBadAddress").Bool() && f.body.Get("toAddress.ZIPPlus4").Str == ""
+	}},
 	{"030013", "toAddress.countryISOAlpha2Code", "Mail to this country is domestic.", func(f facts) bool {
 		return f.toCountry("US", "PR", "VI", "GU", "AS", "MP", "FM", "MH", "PW")
 	}},

@@ -74,6 +74,8 @@ var dialect = core.Dialect{
 		Goods:   `packageDescription.extraServices.#(<900)#`,
 		Printed: "packageDescription.customerReference.#.referenceNumber",
 		Customs: "customsForm",
+
+		Unchecked: "toAddress.ignoreBadAddress",
 	},
 }
 
