@@ -32,7 +32,8 @@ func traffic(t *testing.T, kind string) []accounts.Exchange {
 	inPNG.Format, unnamed.Service = carrier.PNG, ""
 	_, err := c.Rates(t.Context(), unnamed)
 	require.NoError(t, err)
-	shipments := []carrier.Shipment{inPNG}
+	shipments := []carrier.Shipment{inPNG, plain(kind)}
+	confirmed(&shipments[1])
 	for _, o := range options {
 		if s, problems := o.normalized(set, kind); len(problems) == 0 {
 			shipments = append(shipments, s)
