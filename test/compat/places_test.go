@@ -38,7 +38,8 @@ func placeOrders() []order {
 // testPlacesKeepTheirBytes lets the release accept the same orders in two databases. Its own worker sends those of the
 // first, and this build's worker must send the same bytes for those of the second.
 func testPlacesKeepTheirBytes(t *testing.T, released string) {
-	toJersey := orderAt(5, "ups", "11").with("ship_from", addressIn("GB", "LS1 1AA")).with("ship_to", addressIn("GB", "JE2 3NN"))
+	toJersey := orderAt(5, "ups", "11").with("ship_from", addressIn("GB", "LS1 1AA")).
+		with("ship_to", strings.Replace(addressIn("GB", "JE2 3NN"), "High", "Undeliverable", 1))
 	orders := append(placeOrders(), toJersey, orderAt(6, "shipengine", "ups_ground").exportedTo("MX", "72000"))
 	send := func(startWorker func(*stack)) (bodies []string) {
 		sim := startSimulator(t, simKind)

@@ -163,6 +163,9 @@ func TestSimulatorRefusesWhatCarriersRefuse(t *testing.T) {
 	set := accounts.Start(t)
 	for _, kind := range accounts.Kinds[1:] {
 		for _, place := range [][3]string{{"ZZ", "97205", "US"}, {"MA", "2134", "US"}, {"AE", "09012", "US"}, {"GU", "96910", "US"}, {"ON", "K1A 0B1", "CA"}} {
+			if kind == "ups" && place[0] == "GU" { // UPS's specification makes customs forms optional.
+				continue
+			}
 			s := plain(kind)
 			s.ShipTo.State, s.ShipTo.PostalCode, s.ShipTo.Country = place[0], place[1], place[2]
 			require.Equal(t, carrier.Rejected, set.Buy(t.Context(), kind, s).Outcome, "%s %s", kind, place)

@@ -124,7 +124,10 @@ func TestPlaces(t *testing.T) {
 				s, problems := o.normalized(set)
 				if o.refused() {
 					require.Equal(t, o.sent, problems)
-					require.NotEqual(t, carrier.Bought, set.Buy(t.Context(), o.kind(), s).Outcome, "the simulator lacks the rule")
+					// No source says that a carrier enforces the customs border of the Channel Islands.
+					if o.sent != "/customs" || s.ShipTo.Country != "GB" {
+						require.NotEqual(t, carrier.Bought, set.Buy(t.Context(), o.kind(), s).Outcome, "the simulator lacks the rule")
+					}
 					return
 				}
 				require.Empty(t, problems)

@@ -61,14 +61,12 @@ var (
 	usOverseas = regexp.MustCompile(`^(969|96799)`)
 	boxOnly    = regexp.MustCompile(`(?i)^p\.?o\.? box \d+$`)
 
-	channelIsland = regexp.MustCompile(`^(GY|JE)`)
-
 	// These match the resellers' codes for the services that the simulator sells.
 	postalService  = regexp.MustCompile(`^(usps_.*|GroundAdvantage|Priority|Express|.*Mail)$`)
 	courierService = regexp.MustCompile(`^(ups_.*|fedex_.*|Ground|NextDayAir)$`)
 )
 
-// serves reports whether a real carrier would accept the route. It checks the destination only from the US and within the UK.
+// serves reports whether a real carrier would accept the route. It checks the destination only from the US.
 func (d Dialect) serves(o ledger.Order, request []byte) bool {
 	if d.Paths == nil {
 		return !shipsTo(o, undeliverableStreet)
@@ -79,9 +77,6 @@ func (d Dialect) serves(o ledger.Order, request []byte) bool {
 	if postalService.MatchString(o.Service) && !wire.OneOf(o.ShipFrom.Country, "US PR VI GU AS MP FM MH PW") {
 		return false
 	}
-	if o.ShipFrom.Country == "GB" && o.ShipTo.Country == "GB" {
-		return o.Customs || channelIsland.FindString(o.ShipFrom.PostalCode) == channelIsland.FindString(o.ShipTo.PostalCode)
-	}
 	if o.ShipFrom.Country != "US" {
 		return true
 	}
@@ -89,7 +84,7 @@ func (d Dialect) serves(o ledger.Order, request []byte) bool {
 	military := slices.Contains([]string{"AA", "AE", "AP"}, to.State)
 	switch {
 	case to.Country != "US":
-		return o.Customs
+		return o.Customs || d.CustomsOptional
 	case !usState.MatchString(to.State) || !usZIP.MatchString(to.PostalCode):
 		return false
 	case courierService.MatchString(o.Service) && wire.OneOf(to.State, "PR VI") && !wire.OneOf(o.ShipFrom.State, "PR VI"):

@@ -34,6 +34,9 @@ type Dialect struct {
 	// StreetOnly refuses PO boxes and military addresses.
 	StreetOnly bool
 
+	// CustomsOptional sells an export without a declaration, because the sender may bring its own invoice.
+	CustomsOptional bool
+
 	// CanFailAfterPayment enables the fault paid_but_failed.
 	CanFailAfterPayment bool
 }

@@ -250,7 +250,7 @@ func TestRejectsInvalidOrders(t *testing.T) {
 		"NotJSON":       "{",
 		"NoShipment":    "{}",
 		"UnknownField":  strings.Replace(validOrder, `"parcel"`, `"weight_g": 1450, "parcel"`, 1),
-		"Grams":         strings.Replace(validOrder, "51.2", "1450", 1),
+		"Grams":         strings.Replace(validOrder, "51.2", "14500", 1),
 		"NoWeight":      strings.Replace(validOrder, `, "weight": 51.2`, "", 1),
 		"ZeroWeight":    strings.Replace(validOrder, "51.2", "0", 1),
 		"ManyDecimals":  strings.Replace(validOrder, "51.2", "51.147", 1),

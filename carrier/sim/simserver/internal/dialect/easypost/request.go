@@ -37,8 +37,8 @@ type chosenRate struct {
 	Rest jsontext.Value `json:",inline"`
 }
 
-// maxOunces is the weight limit of the underlying carriers.
-const maxOunces = 70 * 16
+// maxOunces is the weight limit of UPS and FedEx.
+const maxOunces = 150 * 16
 
 var formats = map[string]ledger.Format{"": "png", "PNG": "png", "PDF": "pdf", "ZPL": "zpl"}
 

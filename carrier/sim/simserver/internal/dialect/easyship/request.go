@@ -108,11 +108,6 @@ var (
 	formats = map[string]ledger.Format{"": "pdf", "pdf": "pdf", "png": "png", "zpl": "zpl", "url": "pdf"}
 )
 
-const (
-	maxGrams    = 70_000
-	maxLengthCM = 270
-)
-
 // validate describes the first problem with the order, or returns "".
 func (o orderRequest) validate() string {
 	settings := o.ShippingSettings
@@ -127,8 +122,6 @@ func (o orderRequest) validate() string {
 		return "shipping_settings.units.dimensions is not one of cm, in."
 	case !wire.IsUUID(o.CourierSelection.SelectedCourierID):
 		return "courier_selection.selected_courier_id is not the id of a courier."
-	case len(o.OrderData.PlatformOrderNumber) > 100:
-		return "order_data.platform_order_number is too long."
 	case len(o.Parcels) != 1:
 		return "parcels: the simulator takes one."
 	}
@@ -142,15 +135,12 @@ func (o orderRequest) validate() string {
 }
 
 func (o orderRequest) validateParcel() string {
-	parcel, cm := o.Parcels[0], 1.0
-	if o.ShippingSettings.Units.Dimensions == "in" {
-		cm = 2.54
-	}
+	parcel := o.Parcels[0]
 	switch b := parcel.Box; {
-	case parcel.TotalActualWeight <= 0 || o.weightG() > maxGrams:
-		return "parcels.total_actual_weight is not above 0 and at most 70 kilograms."
-	case b != nil && b.Slug == "" && (min(b.Length, b.Width, b.Height) <= 0 || b.Length*cm > maxLengthCM):
-		return "parcels.box is not complete, or too long."
+	case parcel.TotalActualWeight <= 0:
+		return "parcels.total_actual_weight is not above 0."
+	case b != nil && b.Slug == "" && min(b.Length, b.Width, b.Height) <= 0:
+		return "parcels.box is not complete."
 	case len(parcel.Items) == 0:
 		return "No Items"
 	}
@@ -188,10 +178,8 @@ func (a *address) invalidField() string {
 		return "postal_code"
 	case len(a.CountryAlpha2) != 2:
 		return "country_alpha2"
-	case a.ContactName == "" || wire.TooLong(a.ContactName, 50):
+	case a.ContactName == "":
 		return "contact_name"
-	case wire.TooLong(a.CompanyName, 50):
-		return "company_name"
 	}
 	return ""
 }

@@ -56,7 +56,7 @@ var dialect = core.Dialect{
 	Paths: &core.Paths{
 		From:    "requestedShipment.[origin,shipper].0",
 		To:      "requestedShipment.recipients.0",
-		Address: "contact.personName contact.companyName address.streetLines.0 address.streetLines.1 address.city address.stateOrProvinceCode address.postalCode address.countryCode",
+		Address: "contact.personName contact.companyName address.streetLines.0 address.[streetLines.1,streetLines.2] address.city address.stateOrProvinceCode address.postalCode address.countryCode",
 		Return:  "requestedShipment.shipper",
 		Goods:   `requestedShipment.requestedPackageLineItems.0.packageSpecialServices.specialServiceTypes.#(!="SIGNATURE_OPTION")#`,
 		Printed: "requestedShipment.requestedPackageLineItems.0.customerReferences.#.value",

@@ -126,6 +126,16 @@ func TestToken(t *testing.T) {
 	require.Empty(t, s.Entries())
 }
 
+// FedEx's specification says that it ignores street lines after the third.
+func TestIgnoresAFourthStreetLine(t *testing.T) {
+	t.Parallel()
+	s := simtest.New(t, nil)
+	for _, lines := range []string{`["S", "T", "U"]`, `["S", "T", "U", "V"]`} {
+		status, _, _ := s.Send(t, newRequest(t, s, "POST", "", strings.ReplaceAll(validOrder, `["S", "T"]`, lines)))
+		require.Equal(t, 200, status, lines)
+	}
+}
+
 func TestRejectsInvalidOrders(t *testing.T) {
 	t.Parallel()
 	s := simtest.New(t, nil)
@@ -137,7 +147,6 @@ func TestRejectsInvalidOrders(t *testing.T) {
 		"NoRecipient":    {`"recipients": [` + party + `]`, `"recipients": []`},
 		"NoPhone":        {`"phoneNumber": "7755550100"`, `"phoneNumber": ""`},
 		"LongLine":       {`["S", "T"]`, `["` + strings.Repeat("S", 36) + `"]`},
-		"FourLines":      {`["S", "T"]`, `["S", "T", "U", "V"]`},
 		"LongState":      {`"NV"`, `"Nevada"`},
 		"UnknownService": {"FEDEX_GROUND", "ground"},
 		"NoTotal":        {`"totalWeight": 3.2,`, ""},

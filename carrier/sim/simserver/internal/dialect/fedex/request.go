@@ -217,7 +217,7 @@ func (p party) invalidField() string {
 		return "contact.companyName"
 	case contact.PhoneNumber == "", wire.TooLong(contact.PhoneNumber, 15):
 		return "contact.phoneNumber"
-	case len(address.StreetLines) == 0, len(address.StreetLines) > 3:
+	case len(address.StreetLines) == 0:
 		return "address.streetLines"
 	case address.City == "", wire.TooLong(address.City, 35):
 		return "address.city"

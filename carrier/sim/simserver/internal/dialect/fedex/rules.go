@@ -105,14 +105,15 @@ var sharedRules = []rule{
 	{"customsClearanceDetail", "It is required for international and intra-country shipments.", func(v view) bool {
 		return (v.from != v.to || v.within("IN")) && len(v.commodities) == 0
 	}},
-	{"commodities.weight.units", "They must be KG, and the same as the package's.", func(v view) bool {
+	{"commodities.weight.units", "They must be the same as the package's.", func(v view) bool {
 		return v.anyCommodity(func(c gjson.Result) bool {
-			return c.Get("weight.units").Str != "KG" || v.parcel.Get("weight.units").Str != "KG"
+			return c.Get("weight").Exists() && c.Get("weight.units").Str != v.parcel.Get("weight.units").Str
 		})
 	}},
-	{"commodities", "Each needs a description, a customsValue and a countryOfManufacture.", func(v view) bool {
+	{"commodities", "Each needs a description, and a countryOfManufacture if it goes abroad.", func(v view) bool {
 		return v.anyCommodity(func(c gjson.Result) bool {
-			return len(c.Get("[description,customsValue,countryOfManufacture]").Array()) < 3 || wire.TooLong(c.Get("description").Str, 450)
+			description := c.Get("description").Str
+			return description == "" || wire.TooLong(description, 450) || v.from != v.to && !c.Get("countryOfManufacture").Exists()
 		})
 	}},
 	{"freightOnValue", "It is mandatory within India, and valid only there.", func(v view) bool {
@@ -131,7 +132,7 @@ var purchaseRules = []rule{
 	// The examples of the Rate API have no state.
 	{"address.stateOrProvinceCode", "It must be one of FedEx's codes.", func(v view) bool {
 		return v.eitherParty(func(p gjson.Result) bool {
-			return wire.OneOf(country(p), "US CA PR MX") && p.Get("address.stateOrProvinceCode").Str == ""
+			return wire.OneOf(country(p), "US CA PR") && p.Get("address.stateOrProvinceCode").Str == ""
 		})
 	}},
 	{"contact.phoneNumber", "It has 10 to 15 characters, and 10 digits in the US and Canada.", func(v view) bool {
@@ -171,7 +172,7 @@ var purchaseRules = []rule{
 			v.customs.Get("totalCustomsValue.amount"), v.parcel.Get("declaredValue.amount"))
 		return slices.ContainsFunc(amounts, func(a gjson.Result) bool { return a.Float() >= 100_000 })
 	}},
-	{"declaredValue", "It must not exceed the customs value, and must be in the same currency.", exceedsCustomsValue},
+	{"declaredValue", "It must not exceed the customs value.", exceedsCustomsValue},
 	{"isDocumentOnly", "It is only for international Express shipments.", func(v view) bool {
 		return v.customs.Get("isDocumentOnly").Bool() && (v.ground() || v.from == v.to)
 	}},
@@ -196,13 +197,13 @@ var purchaseRules = []rule{
 
 func exceedsCustomsValue(v view) bool {
 	declared, total := v.parcel.Get("declaredValue"), 0.0
-	if !declared.Exists() || len(v.commodities) == 0 {
+	if !declared.Exists() || declared.Get("currency").Str != v.customs.Get("commodities.0.customsValue.currency").Str {
 		return false
 	}
 	for _, c := range v.commodities {
 		total += c.Get("customsValue.amount").Float()
 	}
-	return declared.Get("amount").Float() > total+1e-6 || declared.Get("currency").Str != v.commodities[0].Get("customsValue.currency").Str
+	return declared.Get("amount").Float() > total+1e-6
 }
 
 var (

@@ -117,8 +117,8 @@ func (sh shipment) validatePackage(p parcel) (field, message string) {
 		return "packages.weight.value", "It must be above 0 and at most 150 pounds."
 	case d != nil && d.Unit != "inch" && d.Unit != "centimeter":
 		return "packages.dimensions.unit", "It must be inch or centimeter."
-	case d != nil && (min(d.Length, d.Width, d.Height) <= 0 || (d.Unit == "inch" && d.Length > 108)):
-		return "packages.dimensions", "They must be above 0 and at most 108 inches."
+	case d != nil && min(d.Length, d.Width, d.Height) <= 0:
+		return "packages.dimensions", "They must be above 0."
 	}
 	return sh.brokenRule(p)
 }

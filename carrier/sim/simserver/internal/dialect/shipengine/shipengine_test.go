@@ -196,7 +196,6 @@ func TestRejectsInvalidOrders(t *testing.T) {
 		"WeightIsText":   {"51.2", `"51.2"`},
 		"NoWeight":       {"51.2", "0"},
 		"TooHeavy":       {`51.2, "unit": "ounce"`, `151, "unit": "pound"`},
-		"Millimetres":    {"11.9", "300"},
 		"NoName":         {`"name": "N", `, ""},
 		"NoState":        {`"state_province": "NV", `, ""},
 		"LongCountry":    {`"US"`, `"USA"`},

@@ -79,7 +79,7 @@ func (s *server) buy(w http.ResponseWriter, r *http.Request) {
 	o := ledger.Order{Reference: sh.text(referencesPath + "|0"), Service: sh.text("Service.Code"), Format: f}
 	o.SetWeights(sh.weights())
 	d := dialectOf(r)
-	d.StreetOnly = !wire.OneOf(o.Service, groundSaver)
+	d.StreetOnly, d.CustomsOptional = !wire.OneOf(o.Service, groundSaver), true
 	s.Sell(w, r, core.Purchase{
 		Dialect: d, Order: o, Digest: core.Digest(body), Request: jsontext.Value(sh.Raw),
 		AdjustCents: sh.surcharge("PaymentInformation"),
