@@ -112,7 +112,7 @@ func TestReleases(t *testing.T) {
 		}
 		// This is the last release that does not know ship_to_confirmed.
 		if commit(released) == "eb30429c" {
-			run("WorkerLeavesConfirmedAddresses", testWorkerLeavesConfirmedAddresses)
+			run("WorkerLeavesNewOrders", testWorkerLeavesNewOrders)
 		}
 		if isPrevious(t, released) {
 			run("NightlyRunAfterRollback", testNightlyRunAfterRollback)

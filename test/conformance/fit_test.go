@@ -86,6 +86,8 @@ var fitted = []orderCase{
 
 	// USPS's specification has a sample with a return address and a customs form.
 	ordering("usps", "PRIORITY_MAIL", `"returnAddress"`, goesTo("AE", "09001"), withCustoms, returnsToSender),
+	ordering("easypost", "Priority", `"return_address"`, goesTo("AE", "09001"), withCustoms, returnsToSender),
+	ordering("shipengine", "usps_priority_mail", `"return_to"`, goesTo("AE", "09001"), withCustoms, returnsToSender),
 }
 
 func billedWithoutPostalCode(s *carrier.Shipment) {

@@ -12,10 +12,13 @@ import (
 	"waybill/test/testfile"
 )
 
-// testWorkerLeavesConfirmedAddresses runs the release's worker with orders that it would send without ignoreBadAddress.
-func testWorkerLeavesConfirmedAddresses(t *testing.T, released string) {
+// testWorkerLeavesNewOrders runs the release's worker with orders that it would send without ignoreBadAddress, or with
+// a street line that FedEx cuts.
+func testWorkerLeavesNewOrders(t *testing.T, released string) {
 	const (
-		ground   = "USPS_GROUND_ADVANTAGE"
+		ground = "USPS_GROUND_ADVANTAGE"
+		campus = `{"name": "Ada Jones", "street1": "1200 Northwest Commonwealth Avenue", "city": "Newtown", "state": "CT", "postal_code": "06470",
+			"street2": "Research Triangle Technology Park, Building Seven, Suite 4100", "country": "US", "phone": "+12035550100"}`
 		newHouse = `{"name": "Ada Jones", "street1": "1 Undeliverable Street", "city": "Newtown", "state": "CT", "postal_code": "06470", "country": "US",
 			"phone": "+12035550100"}`
 	)
@@ -28,6 +31,8 @@ func testWorkerLeavesConfirmedAddresses(t *testing.T, released string) {
 		confirmed(orderAt(1, "usps", ground)),
 		confirmed(orderAt(2, "ups", "03")).or("in_order", "usps", ground), // UPS refuses this address.
 		confirmed(orderAt(3, "ups", "03")).or("cheapest", "usps", ground),
+		orderAt(5, "fedex", "FEDEX_GROUND").with("ship_to", campus),
+		orderAt(6, "ups", "03").with("ship_to", campus).or("in_order", "fedex", "FEDEX_GROUND"),
 	}
 	ordinary := orderAt(4, "usps", ground).with("ship_to_confirmed", "false")
 	for _, o := range append(orders, ordinary) {
