@@ -31,12 +31,8 @@ func (c *Catalog) Normalize(name string, s carrier.Shipment, orderID string, now
 		problems = limits.WithoutRecent(problems)
 	}
 	for i, p := range problems {
-		switch {
-		case p.Rule != limits.TooLong:
-		case strings.HasSuffix(p.Pointer, "/company"):
-			problems[i].Detail += "; it was not shortened, because that might lose a number, a unit or a person's name, so move that part to street2 or name"
-		case slices.Contains(changed, p.Pointer) && clean.Format == carrier.ZPL && account.carrier.Limits(clean).ASCIIInZPL:
-			problems[i].Detail += " in ASCII, which this ZPL label needs; a letter such as ß becomes two"
+		if p.Rule == limits.TooLong && slices.Contains(changed, p.Pointer) && clean.Format == carrier.ZPL && account.carrier.Limits(clean).ASCIIInZPL {
+			problems[i].Detail += ". This ZPL label needs ASCII, in which a letter such as ß becomes two"
 		}
 	}
 	if clean.DryIce != 0 {

@@ -13,7 +13,10 @@ import (
 	"waybill/test/accounts"
 )
 
-const hospital = "Hill Country Regional Medical Center and Children's Clinic"
+const (
+	hospital = "Hill Country Regional Medical Center and Children's Clinic"
+	longName = "Maria de los Angeles Fernandez Rodriguez"
+)
 
 func toCompany(name, company string) edit {
 	return func(s *carrier.Shipment) { s.ShipTo.Name, s.ShipTo.Company = name, company }
@@ -47,7 +50,10 @@ var (
 var fitted = []orderCase{
 	ordering("ups", "03", `"Name":"Hill Country Regional Medical"`, toCompany("Ada Jones", hospital)),
 	ordering("usps", "PRIORITY_MAIL", `"firm":"Hill Country Regional Medical Center and"`, toCompany("", hospital)),
-	ordering("ups", "03", "/ship_to/name", toCompany("Maria de los Angeles Fernandez Rodriguez", hospital)),
+	ordering("ups", "03", "/ship_to/name", toCompany(longName, hospital)),
+	ordering("ups", "03", "/ship_to/name", toCompany(longName, longName)),
+	ordering("fedex", "FEDEX_GROUND", longName, toCompany(longName, longName)),
+	ordering("ups", "03", "/ship_to/company", toCompany("", hospital+" Suite 410")),
 
 	// FedEx's specification ignores lines after the third, and prints 30 characters of each line for Ground Economy.
 	ordering("fedex", "FEDEX_GROUND", `"Research Triangle Technology Park,","Building Seven, Suite 4100"]`, threeLines),
@@ -145,6 +151,8 @@ func TestShorteningLosesNothingForDelivery(t *testing.T) {
 		"Hill Country Regional Medical Ward 5B":         "",
 		"Hill Country Regional Medical Wd. 5B":          "",
 		"Hill Country Regional Medical Center, Suite B": "",
+		"Hill Country Regional Medical Center Dock B":   "",
+		"Hill Country Medical Center FAO Ada Jones":     "",
 		"Hill Country Medical Center c/o Ada Jones":     "",
 		"Hill Country Medical Center, Attn: Ada Jones":  "",
 	} {

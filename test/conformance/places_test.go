@@ -165,7 +165,7 @@ func TestLengthsApplyToASCII(t *testing.T) {
 	s.ShipTo.Street1, s.ShipTo.Street2, s.ShipTo.City = strings.Repeat("a", 43)+" Straße", "", strings.Repeat("a", 27)+"ß"
 	stored, changed, problems := set.Normalize("usps", s, "Año-7", time.Now())
 	require.Equal(t, "/ship_to/city", pointers(problems))
-	require.Contains(t, problems[0].Detail, "28 characters in ASCII")
+	require.Contains(t, problems[0].Detail, "28 characters. This ZPL label needs ASCII")
 	require.Equal(t, "Strasse", stored.ShipTo.Street2)
 	require.Equal(t, "Ano-7", stored.References[0])
 	require.Contains(t, changed, "/ship_to/street1")

@@ -5,6 +5,7 @@ import (
 	"math"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"waybill/carrier"
@@ -29,10 +30,13 @@ func checkAddress(l carrier.AddressLimits, a carrier.Address, areaOnly bool) Pro
 	}
 	located := areaOnly && (strings.TrimSpace(a.PostalCode) != "" || needsPostalCode(l, a.Country))
 	p.Unless(Malformed, areaOnly || strings.TrimSpace(a.Name) != "", "/name", "is required unless company is given")
+	if a.Name == a.Company {
+		p.text("/name", a.Name, l.Name, "; omit it if it only repeats the company")
+	}
 	p.text("/name", a.Name, l.Name)
-	p.text("/company", a.Company, l.Company)
+	p.text("/company", a.Company, l.Company, "; Waybill does not cut off what may be a unit or a person, so abbreviate it, or move that part to street2 or name")
 	p.Unless(Malformed, areaOnly || strings.TrimSpace(a.Street1) != "", "/street1", "is required")
-	p.text("/street1", a.Street1, l.Street)
+	p.text("/street1", a.Street1, l.Street, ", unless street1 and street2 together fit on ", strconv.Itoa(max(2, l.StreetLines)), " such lines")
 	p.street2(l, a.Street2)
 	p.Unless(Malformed, located || strings.TrimSpace(a.City) != "", "/city", "is required")
 	p.text("/city", a.City, l.City)

@@ -55,15 +55,15 @@ func (p *Problems) emptyOrOneOf(pointer, value string, list ...string) {
 }
 
 // text checks for printable ISO 8859-1, which label printers support, and for the length without
-// surrounding spaces. A limit of 0 skips the field, because it is not sent.
-func (p *Problems) text(pointer, value string, longest int) {
+// surrounding spaces. A limit of 0 skips the field, because it is not sent. Any advice follows the limit.
+func (p *Problems) text(pointer, value string, longest int, advice ...string) {
 	if longest == 0 {
 		return
 	}
 	if at := strings.IndexFunc(value, unprintable); at >= 0 {
 		p.Add(Unsupported, pointer, fmt.Sprintf("must be printable Latin-1 text; character %d is not", utf8.RuneCountInString(value[:at])+1))
 	} else if utf8.RuneCountInString(strings.TrimSpace(value)) > longest {
-		p.Add(TooLong, pointer, fmt.Sprintf("must be at most %d characters", longest))
+		p.Add(TooLong, pointer, fmt.Sprintf("must be at most %d characters%s", longest, strings.Join(advice, "")))
 	}
 }
 

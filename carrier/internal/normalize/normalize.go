@@ -74,8 +74,8 @@ func (d Defaults) Shipment(c carrier.Describer, s carrier.Shipment, orderID stri
 		d.printInASCII(&s, l.Address)
 		orderID = ASCII(orderID)
 	}
-	for _, a := range addresses(&s) {
-		shortenCompany(a, l.Address)
+	for i, a := range addresses(&s) {
+		shortenCompany(a, l.Address, Text(addresses(&given)[i].Name) == "")
 	}
 	if s != given {
 		changed = diff(changed, "", reflect.ValueOf(given), reflect.ValueOf(s))
