@@ -119,7 +119,6 @@ func (a *Adapter) Check(s carrier.Shipment) []carrier.FieldError {
 		if s.Pieces != nil {
 			pointer, detail = "/pieces", "must not be insured for more in total than the value of the customs items"
 		}
-		p.Unless(limits.Specified, v.Currency == goods.Currency, "/customs/currency", "must be the currency of insured_value for this carrier")
 		p.Unless(limits.Specified, v.Currency != goods.Currency || v.Cents <= goods.Cents, pointer, detail)
 	}
 	for i, id := range s.Customs.TaxIDs {

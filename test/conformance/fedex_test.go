@@ -175,7 +175,7 @@ var fedexOrders = map[string]fedexOrder{
 
 	"InsuredInFull":        {change: fedexInsured(80_50, "USD"), sent: map[string]string{fedexParcel + "declaredValue.amount": "80.5"}},
 	"InsuredAboveTheGoods": {change: fedexInsured(80_51, "USD"), refused: "/insured_value/amount_cents"},
-	"InsuredInAnother":     {change: fedexInsured(10_00, "EUR"), refused: "/customs/currency"},
+	"InsuredInAnother":     {change: fedexInsured(10_00, "EUR"), sent: map[string]string{fedexParcel + "declaredValue.amount": "10"}},
 	"PriceInYen": {
 		change: func(s *carrier.Shipment) { s.Customs.Currency, s.Customs.Items[0].UnitValueCents = "JPY", 120_000 },
 		sent:   map[string]string{fedexItem + "customsValue.amount": "240000", fedexItem + "unitPrice": ""},

@@ -55,11 +55,11 @@ func checkDeclaration(l *carrier.Limits, s *carrier.Shipment) Problems {
 	c := s.Customs
 	p.oneOf(Malformed, "/contents", c.Contents, "merchandise", "gift", "documents", "sample", "return", "other")
 	p.Unless(Malformed, c.Contents != "other" || c.Explanation != "", "/explanation", "is required when contents is other")
+	longest := 25 // USPS's limit
 	if l.Network == carrier.Courier {
-		p.text("/explanation", c.Explanation, 125) // UPS has 150 characters for it and the export filing.
-	} else {
-		p.text("/explanation", c.Explanation, 25)
+		longest = 125 // UPS has 150 characters for the explanation and the export filing.
 	}
+	p.text("/explanation", c.Explanation, longest)
 	p.emptyOrOneOf("/buyer", c.Buyer, "consumer", "business")
 	p.Unless(Forbidden, c.Buyer != "" || !commercialToEU(s) || !l.Offers(carrier.FeatureProductIDs), "/buyer", "is required for merchandise and samples sent to the EU")
 	p.Unless(Malformed, carrier.IsCurrency(c.Currency), "/currency", "must be an ISO 4217 code such as USD")
