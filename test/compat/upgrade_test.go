@@ -151,9 +151,13 @@ func (h history) requireUnchanged(s *stack) {
 				got.body = added.ReplaceAllString(got.body, "")
 			}
 		}
+		want.body, got.body = checkedAt.ReplaceAllString(want.body, ""), checkedAt.ReplaceAllString(got.body, "")
 		require.Equal(s.t, want, got, path)
 	}
 }
+
+// checkedAt matches the time of a label's latest tracking request, which a running worker may repeat at any moment.
+var checkedAt = regexp.MustCompile(`"checked_at":"[^"]*"`)
 
 // addedFields matches the fields that release e7ae5a9f and its successors added to intents, labels, forms and accounts. Every other byte must be the same.
 var addedFields = []*regexp.Regexp{
