@@ -606,6 +606,7 @@ CREATE TABLE public.finding_changes (
     actor text NOT NULL,
     why text NOT NULL,
     changed_at timestamp with time zone DEFAULT now() NOT NULL,
+    action text,
     CONSTRAINT finding_changes_actor_check CHECK ((actor <> ''::text)),
     CONSTRAINT finding_changes_why_check CHECK ((why <> ''::text))
 );

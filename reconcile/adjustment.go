@@ -62,6 +62,11 @@ func (a *audit) postCorrections(l *Label, lines []*Charge, withPrice bool) {
 	if withPrice {
 		kind = Adjustment
 	}
+	if rest := without(lines, a.formerRepeats...); len(rest) > 0 && len(rest) < len(lines) &&
+		a.Stored[aboutLines(kind, Info, CorrectedLater, rest).ID] == sum(rest).Cents {
+		a.postCorrections(l, rest, withPrice) // A person has decided exactly these lines.
+		lines = without(lines, rest...)
+	}
 	f := aboutLines(kind, Info, CorrectedLater, lines).nothingExpected()
 	switch amount := sum(lines).Cents; {
 	case amount > 0:

@@ -91,7 +91,7 @@ func TestBalances(t *testing.T) {
 		{"live", "freight 10, tax 2 | freight 10, tax 2", "12.00 12.00; billed_twice I2 12.00"},
 		{"live", "freight 10, tax 2, freight 10, tax 2", "12.00 12.00; possible_duplicate_line I1 12.00"},
 		{"live", "freight 10, tax 0.50, tax 0.50", "10.50 0.50; possible_duplicate_line I1 0.50"},
-		{"live", "freight 10, tax 2 | tax 2", "12.00 2.00; billed_twice I2 2.00"},
+		{"live", "freight 10, tax 2 | tax 2", "12.00 2.00; possible_duplicate_line I2 2.00"},
 		{"live", "freight 10 | tax 2", "12.00 0.00"},
 		{"void", "freight 10, tax 2", "0.00 12.00; billed_voided I1 12.00"},
 		{"none", "freight 10, tax 2", "0.00 12.00; billed_no_label I1 12.00"},

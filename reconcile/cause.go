@@ -97,6 +97,9 @@ type CauseTotal struct {
 
 // causeOfLine returns the cause that a line states.
 func causeOfLine(c *Charge) Cause {
+	if c.inReturnSection() {
+		return CauseReturn
+	}
 	switch c.Kind {
 	case invoice.Fuel, invoice.Residential, invoice.Area, invoice.Weight, invoice.AddressCorrection, invoice.Return:
 		return Cause(c.Kind)

@@ -62,6 +62,8 @@ type entry struct {
 	reversals [][]*Charge
 	// reversed is the part of the price that reversals on any invoice take back.
 	reversed int64
+	// namesService is true if the entry has freight of 0.00 that only names the service, as on an invoice for duty.
+	namesService bool
 }
 
 // entriesOf groups lines by invoice, earliest first. Lines keep their order, because the first one
@@ -75,6 +77,13 @@ func entriesOf(charges []*Charge) []*entry {
 		}
 		entries = append(entries, e)
 	}
+	for _, e := range filter(entries, func(e *entry) bool { return e.hasFreight() && !slices.ContainsFunc(e.price(), isPaidFreight) }) {
+		paidElsewhere := slices.ContainsFunc(charges, func(c *Charge) bool {
+			return isPaidFreight(c) && !c.Correction && bare(c.number()) == bare(e.price()[0].number())
+		})
+		clears := slices.ContainsFunc(e.lines[classCustoms], func(c *Charge) bool { return c.Kind != invoice.Tax })
+		e.namesService = clears || paidElsewhere && sum(e.price()).Cents > 0
+	}
 	slices.SortFunc(entries, func(a, b *entry) int { return cmp.Or(cmp.Compare(a.date, b.date), a.key.compare(b.key)) })
 	return entries
 }
@@ -83,7 +92,9 @@ func (e *entry) price() []*Charge { return e.lines[classPrice] }
 
 func (e *entry) all() []*Charge { return slices.Concat(e.lines[:]...) }
 
-func (e *entry) hasFreight() bool { return slices.ContainsFunc(e.price(), isFreight) }
+func (e *entry) hasFreight() bool {
+	return !e.namesService && slices.ContainsFunc(e.price(), isFreight)
+}
 
 // billsFreight reports whether the entry charges for carriage. A label needs exactly one such entry.
 func (e *entry) billsFreight() bool { return e.hasFreight() && sum(e.price()).Cents >= 0 }

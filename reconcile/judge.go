@@ -89,7 +89,7 @@ type Application struct {
 // here, and [Rules.JudgeTogether] then judges their sums for each invoice.
 func (r Rules) Judge(g Group) Verdict {
 	m := r.matchGroup(g)
-	repeats := r.findRepeats(m)
+	repeats := r.findRepeats(&m)
 	a := r.postAll(m, repeats)
 	if undecided := filter(repeats, func(found *repeat) bool { return !a.decidedOtherwise(found, repeats) }); len(undecided) < len(repeats) {
 		a = r.postAll(m, undecided)

@@ -87,6 +87,8 @@ type matching struct {
 	// whole and pooled are the results of [asShipment].
 	whole  *Label
 	pooled *entry
+	// formerRepeats and taxOnRepeats are the results of [subject.keepDecisions] and [subject.leaveTaxWithRepeats].
+	formerRepeats, taxOnRepeats []*Charge
 }
 
 func (r Rules) matchGroup(g Group) matching {

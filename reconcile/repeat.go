@@ -28,7 +28,8 @@ type subject struct {
 	labelled bool
 	entries  []*entry
 	// prices has the entry that counts as the price of each piece.
-	prices []*entry
+	prices     []*entry
+	directions map[*Charge]direction
 
 	repeats  []*repeat
 	repeatOf map[*Charge]*repeat
@@ -38,15 +39,18 @@ type subject struct {
 const maxUnknownLines = 1000
 
 // findRepeats is the only search for repeated charges. It precedes every allowance and limit.
-func (r Rules) findRepeats(m matching) (repeats []*repeat) {
+//
+// A charge is a repeat if the same parcel, in the same direction, has an earlier charge of that name and amount that was not
+// credited. Freight and customs are due once for each direction, so a second such charge is a repeat at any amount above zero.
+func (r Rules) findRepeats(m *matching) (repeats []*repeat) {
 	if m.whole != nil {
-		repeats = r.repeatsOfParcel(m.whole, slices.Concat(m.byLabel...))
+		repeats = r.repeatsOfParcel(m, m.whole, slices.Concat(m.byLabel...))
 		for _, found := range filter(repeats, func(*repeat) bool { return m.pooled != nil }) {
 			found.label = m.labelOf[found.lines[0]] // Only the price is shared.
 		}
 	} else {
 		for i, lines := range m.byLabel {
-			repeats = append(repeats, r.repeatsOfParcel(&m.group.Labels[i], lines)...)
+			repeats = append(repeats, r.repeatsOfParcel(m, &m.group.Labels[i], lines)...)
 		}
 	}
 	unknown := filter(m.lines, func(c *Charge) bool { return m.labelOf[c] == nil && len(m.misses[c].labels) == 0 })
@@ -54,7 +58,7 @@ func (r Rules) findRepeats(m matching) (repeats []*repeat) {
 		if lines[0].number() == "" {
 			repeats = append(repeats, repeatsOfAccount(lines)...)
 		} else if len(lines) <= maxUnknownLines {
-			repeats = append(repeats, r.repeatsOfParcel(nil, lines)...)
+			repeats = append(repeats, r.repeatsOfParcel(m, nil, lines)...)
 		}
 	}
 	return repeats
@@ -62,13 +66,14 @@ func (r Rules) findRepeats(m matching) (repeats []*repeat) {
 
 // repeatsOfParcel looks for freight on further invoices, then for equal charges, and then for further freight in a price.
 // l is nil for an unknown tracking number.
-func (r Rules) repeatsOfParcel(l *Label, lines []*Charge) []*repeat {
+func (r Rules) repeatsOfParcel(m *matching, l *Label, lines []*Charge) []*repeat {
 	if len(lines) < 2 {
 		return nil
 	}
 	s := &subject{Rules: r, label: cmp.Or(l, &Label{CostUnknown: true}), labelled: l != nil, repeatOf: make(map[*Charge]*repeat)}
 	fees := filter(lines, func(c *Charge) bool { return c.isResellerFee(l) && c.Amount.Cents > 0 })
 	lines = without(lines, fees...)
+	s.directions = s.directionsOf(lines)
 	for _, piece := range groupBy(lines, s.label.pieceOf) {
 		entries := entriesOf(piece)
 		lines = without(lines, slices.Concat(separateReversals(entries)...)...)
@@ -76,11 +81,14 @@ func (r Rules) repeatsOfParcel(l *Label, lines []*Charge) []*repeat {
 	}
 	s.entries = entriesOf(lines)
 	certain := len(s.repeats)
+	s.findEqualCharges(isReturnFreight)
 	s.findEqualCharges(func(c *Charge) bool { return !isLevy(c) })
 	s.findEqualCharges(func(c *Charge) bool { return c.Kind == invoice.Fuel })
 	s.findFreightInPrices()
 	s.keepPartsOfPrice(s.repeats[certain:])
-	s.findEqualCharges(func(c *Charge) bool { return c.Kind == invoice.Tax })
+	m.formerRepeats = append(m.formerRepeats, s.keepDecisions()...)
+	s.findEqualCharges(isTax)
+	m.taxOnRepeats = append(m.taxOnRepeats, s.leaveTaxWithRepeats()...)
 	for i := 1; i < len(fees); i++ {
 		s.add(PossibleDuplicateLine, fees[0], fees[i])
 	}
@@ -109,6 +117,14 @@ func (s *subject) extend(found *repeat, lines ...*Charge) {
 	for _, c := range lines {
 		s.repeatOf[c] = found
 	}
+}
+
+// withdraw makes the lines of a suspected repeat count again.
+func (s *subject) withdraw(found *repeat) {
+	for _, c := range found.lines {
+		delete(s.repeatOf, c)
+	}
+	found.lines = nil
 }
 
 // counts reports whether a line has not been found to be a repeat.

@@ -66,21 +66,30 @@ func includes(all, some []*Charge) bool {
 	})
 }
 
-// repeatedPrice returns an entry's price without the corrections that are printed like surcharges, and without their fuel.
+// repeatedPrice returns an entry's price without the charges that may be owed: the way back, new surcharges that are not printed
+// below the freight, and corrections that are printed like surcharges, with their fuel.
 func (s *subject) repeatedPrice(e, first *entry) []*Charge {
 	lines, printed := e.price(), inPrintedOrder(e.taxable())
 	fuel := sum(filter(first.price(), isLevy)).Cents
 	base := sum(filter(first.taxable(), func(c *Charge) bool { return !isLevy(c) && classOf(c.Line) <= classCorrection })).Cents
+	var belowFreight bool
 	for i, c := range printed {
 		known := slices.ContainsFunc(first.price(), func(o *Charge) bool { return sameName(o, c) })
+		if isFreight(c) {
+			belowFreight = isPaidFreight(c)
+		}
+		if s.directions[c] == wayBack || !belowFreight && !known && c.Amount.Cents >= 0 {
+			lines = without(lines, c)
+		}
 		if isLevy(c) || isFreight(c) || known || c.Amount.Cents <= 0 || i+1 == len(printed) || !isLevy(printed[i+1]) {
 			continue
 		}
-		if own := printed[i+1]; isNear(own, prorate(fuel, c.Amount.Cents, base)) {
+		// The margin allows for rounding, and for the weekly change of the fuel rate.
+		if own := printed[i+1]; magnitude(own.Amount.Cents-prorate(fuel, c.Amount.Cents, base)) <= 1+own.Amount.Cents/20 {
 			lines = without(lines, c, own)
 		}
 	}
-	if id := billedTwiceID(e); s.decided(id) && (lines[0] != e.price()[0] || s.Stored[id] > sum(lines).Cents) {
+	if id := billedTwiceID(e); len(lines) == 0 || s.decided(id) && (lines[0] != e.price()[0] || s.Stored[id] > sum(lines).Cents) {
 		return e.price()
 	}
 	return lines
@@ -184,10 +193,7 @@ func (s *subject) keepPartsOfPrice(suspected []*repeat) {
 			continue
 		}
 		for _, part := range suspected[:i+1] {
-			for _, c := range part.lines {
-				delete(s.repeatOf, c)
-			}
-			part.lines = nil
+			s.withdraw(part)
 		}
 		return
 	}

@@ -1,7 +1,6 @@
 package reconcile_test
 
 import (
-	"slices"
 	"strings"
 	"testing"
 
@@ -25,48 +24,44 @@ func TestRepeatsOfOneParcel(t *testing.T) {
 		"freight 12 | duty 30 | duty -30 | duty 30 | duty 30":   "42.00 30.00; billed_twice I5 30.00",
 
 		// These are no repeats.
-		"freight 10, fuel 2, weight 10, fuel 2":                                     "12.00 12.00; adjustment I1 12.00",
 		"freight 14, fuel -1, fuel -1":                                              "12.00 0.00",
 		"freight 7, freight 5":                                                      "12.00 0.00",
 		"freight 10 | freight 2":                                                    "12.00 0.00",
 		"freight 8, accessorial 2, accessorial 2":                                   "12.00 0.00",
 		"freight 12 | duty 600 | duty -600 | duty 600":                              "612.00 0.00",
 		"freight 12 | weight 1, fuel 0.20 | adjustment -1.20 | weight 1, fuel 0.20": "13.20 0.00",
-		"freight 10, fuel 2 | weight 1, fuel 0.20, address_correction 1, fuel 0.20": "14.40 0.00",
 	} {
 		require.Equal(t, want, outcome(judgeParcel(t, tolerating(nil), 12_00, text)), text)
 	}
 }
 
-func TestTheQuoteOrOtherParcelsShowWhetherEqualLeviesRepeat(t *testing.T) {
+func TestEqualFuelOrTaxNeedsReviewAndIsNeverClaimed(t *testing.T) {
 	t.Parallel()
-	const single, double, both = 1<<10 | 1<<17, 1<<13 | 1<<20, 1<<10 | 1<<20
-	for _, tt := range []struct {
-		text       string
-		quote      int64
-		repeatedAt []int64
-	}{
-		{"freight 5, fuel 1, area 5, fuel 1", 11_00, []int64{single, double, both}},
-		{"freight 5, fuel 1, area 5, fuel 1", 10_50, []int64{single, double, both}},
-		{"freight 5, fuel 1, area 5, fuel 1", 12_00, nil},
-		{"freight 5, fuel 1, unknown 5, fuel 1", 5_50, []int64{single}},
-		{"freight 5, address_correction 5, fuel 1, fuel 1", 5_50, []int64{single, both}},
-		{"freight 5, address_correction 5, fuel 1, fuel 1", 6_00, nil},
-		{"freight 5, fuel 1, address_correction 5, fuel 1", 5_50, []int64{single}},
-		{"freight 5, fuel 1, address_correction 5, fuel 1", 5_80, nil},
-		{"freight 5, area 5, tax 1, tax 1", 10_00, []int64{single, both}},
-		{"freight 4.20, fuel 2, area 3.80, tax 1, weight 6.20, tax 0.62, tax 1", 10_00, []int64{single, both}},
-		{"freight 5, tax 1, area 5, tax 1", 10_00, []int64{single}},
+	for text, want := range map[string]string{ // The label costs 12.00.
+		"freight 10, fuel 2, weight 10, fuel 2":                                     "12.00 12.00; possible_duplicate_line I1 2.00; adjustment I1 10.00",
+		"freight 10, fuel 2 | weight 1, fuel 0.20, address_correction 1, fuel 0.20": "14.20 0.20; possible_duplicate_line I2 0.20",
+		"freight 6, tax 1.20, area 6, tax 1.20":                                     "13.20 1.20; possible_duplicate_line I1 1.20",
+		"freight 12, tax 2.40 | tax 2.40":                                           "14.40 2.40; possible_duplicate_line I2 2.40",
+		"freight 10, fuel 2 | weight 10, fuel 2, freight 10":                        "12.00 22.00; billed_twice I2 10.00; possible_duplicate_line I2 2.00; late_adjustment I2 10.00",
+		"freight 5, fuel 1, area 5, fuel 1":                                         "12.00 0.00",
 	} {
-		for _, rates := range []int64{single, double, both} {
-			lines, l := statement(t, tt.text), label(func(l *reconcile.Label) { l.Cost = usd(tt.quote) })
-			for i := range lines {
-				lines[i].Invoice = &reconcile.InvoiceSums{FuelRates: rates, TaxRates: rates}
-			}
-			found := outcome(tolerating(nil).Judge(reconcile.Group{Labels: []reconcile.Label{l}, Charges: lines}))
-			require.Equal(t, slices.Contains(tt.repeatedAt, rates), strings.Contains(found, "possible_duplicate_line I1 1.00"),
-				"%s, quoted at %d, with rates %b: %s", tt.text, tt.quote, rates, found)
-		}
+		require.Equal(t, want, outcome(judgeParcel(t, tolerating(nil), 12_00, text)), text)
+	}
+}
+
+func TestTheTaxOnARepeatIsWithheldOnce(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]string{ // The label costs 12.00.
+		"freight 12, tax 2.40 | freight 12, tax 2.40":                               "14.40 14.40; billed_twice I2 14.40",
+		"freight 12, tax 2.40, freight 12, tax 2.40":                                "14.40 14.40; possible_duplicate_line I1 14.40",
+		"freight 10, tax 2, fuel 2, tax 0.40, fuel 2, tax 0.40":                     "14.40 2.40; possible_duplicate_line I1 2.40",
+		"freight 10, tax 2, fuel 2, tax 0.40 | freight 10, tax 2, fuel 2, tax 0.40": "14.40 14.40; billed_twice I2 14.40",
+		"freight 12, tax 2.40 | freight 12, tax 2.40, weight 1, tax 0.20":           "15.60 14.40; billed_twice I2 14.40",
+		"freight 12, tax 2.40 | freight 12, tax 2.40, weight 4":                     "18.40 14.40; billed_twice I2 14.40",
+		"freight 12, tax 2.40 | freight 12, tax 2.40, tax 2.40":                     "14.40 16.80; billed_twice I2 14.40; possible_duplicate_line I2 2.40",
+		"freight 12, tax 2.40 | weight 1, tax 0.20 | weight 1, tax 0.20 | tax 2.40": "15.60 3.60; possible_duplicate_line I3 1.20; possible_duplicate_line I4 2.40",
+	} {
+		require.Equal(t, want, outcome(judgeParcel(t, tolerating(nil), 12_00, text)), text)
 	}
 }
 

@@ -20,7 +20,9 @@ type InvoiceSums struct {
 	// SharedSurcharge is true if the invoice bills surcharges without a tracking number, and they are what its
 	// labels' prices lack. See [SurchargeAgrees].
 	SharedSurcharge bool `json:",omitempty"`
-	// FuelRates and TaxRates are the rates that are usual among the invoice's parcels. Bit n stands for n percent.
+	// FuelRates and TaxRates are never set, and are ignored.
+	//
+	// Deprecated: No rule depends on an invoice's rates.
 	FuelRates, TaxRates int64 `json:",omitempty"`
 }
 
@@ -56,6 +58,11 @@ func (a *audit) allocateTax(lines []*Charge) {
 			continue
 		}
 		tax, net := sum(taxes).Cents, sum(base).Cents
+		own, repeats := filter(taxes, func(c *Charge) bool { return slices.Contains(a.taxOnRepeats, c) }), without(base, filter(base, a.counts)...)
+		if cents, repeated := sum(own).Cents, sum(repeats).Cents; min(cents, repeated) > 0 && cents >= prorate(tax, repeated, net) {
+			a.levy(own, repeats, cents, repeated, false) // Their share could be less than the tax that was repeated with them.
+			taxes, base, tax, net = without(taxes, own...), without(base, repeats...), tax-cents, net-repeated
+		}
 		if !isLevied(tax, net) || len(base) == 0 {
 			continue
 		}

@@ -65,12 +65,20 @@ func (r Rules) JudgeTogether(v *Version, volume Sum, routine []RoutineTotal) (Ve
 			rest = append(rest, t)
 		}
 	}
-	switch why, totals := r.unusual(v.InvoiceKey, volume, rest, parcels[CauseSeveral]); {
+	// Prices and corrections reach a limit together, but are separate findings, so that a dispute of one does not claim the other.
+	why, totals := r.unusual(v.InvoiceKey, volume, rest, parcels[CauseSeveral])
+	corrections, prices := filter(totals, isCorrection), filter(totals, func(t RoutineTotal) bool { return !isCorrection(t) })
+	switch {
 	case r.isStoredTogether(v.InvoiceKey, CauseSeveral):
 		question(CauseSeveral, LargeShareOfInvoice, rest)
-	case r.decidedApart(v.InvoiceKey), why == LargeShareOfInvoice && !r.decided(togetherID(v.InvoiceKey, allCauses)) && isMixed(totals, volume):
-		question(allCorrections, usualCorrections, filter(totals, isCorrection))
-		question(allPrices, LargeShareOfInvoice, slices.DeleteFunc(totals, isCorrection))
+	case r.decidedApart(v.InvoiceKey), len(corrections) > 0 && len(prices) > 0 && !r.decided(togetherID(v.InvoiceKey, allCauses)):
+		if why == OnManyParcels && addRoutine(corrections, math.MaxInt64).Count > addRoutine(prices, math.MaxInt64).Count {
+			question(allCorrections, why, corrections)
+			why = LargeShareOfInvoice
+		} else {
+			question(allCorrections, usualCorrections, corrections)
+		}
+		question(allPrices, why, prices)
 	default:
 		question(allCauses, why, totals)
 	}
@@ -94,13 +102,6 @@ func (r Rules) unusual(k InvoiceKey, volume Sum, routine []RoutineTotal, parcels
 }
 
 func isCorrection(t RoutineTotal) bool { return t.Cause.ReviewGroup() == Corrections }
-
-// isMixed reports whether higher prices come with an ordinary number of corrections. Each then gets its own finding, so that a
-// dispute of the prices does not claim the corrections.
-func isMixed(totals []RoutineTotal, volume Sum) bool {
-	corrections := addRoutine(filter(totals, isCorrection), math.MaxInt64)
-	return corrections.Count >= minParcels && isOrdinaryShare(corrections.Count, volume)
-}
 
 // isOrdinaryShare reports whether an ordinary week has corrections on so many parcels, which is up to 25%. One shipper's published
 // counts for 187,817 UPS parcels in 2014 have corrections on about 16% of them.

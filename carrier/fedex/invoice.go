@@ -3,6 +3,7 @@ package fedex
 import (
 	"cmp"
 	"io"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -170,6 +171,9 @@ func (b billing) read(r *sheet.Row, lines []invoice.Line) []invoice.Line {
 	if base.MasterTrackingNo == base.TrackingNo {
 		base.MasterTrackingNo = ""
 	}
+	if b.isNumberedFee(r, base, currency) {
+		base.TrackingNo = ""
+	}
 	charges := b.breakDown(r, base, r.Money(b.net, currency))
 	// A shipment with several pieces has one priced row, and a row without amounts for each piece.
 	isPiece := r.Text(b.piece) != "" || r.Text(b.master) != ""
@@ -225,6 +229,34 @@ func (b billing) isShipment(r *sheet.Row, base invoice.Line, currency string) bo
 		slices.ContainsFunc(b.pairs, func(p sheet.Pair) bool {
 			return chargeNames.Kind(r.Words(p.Label)) == invoice.Freight && r.Money(p.Amount, currency).Cents != 0
 		})
+}
+
+// feeNumber matches the number that FedEx prints in the tracking column of an account fee. It has seven or nine digits on real
+// invoices, and a tracking number has at least twelve.
+var feeNumber = regexp.MustCompile(`^\d{6,11}$`)
+
+// feeKinds are the kinds that an account fee, its fuel, its discount and its tax can have.
+var feeKinds = []invoice.Kind{invoice.InvoiceLevel, invoice.Unknown, invoice.Accessorial, invoice.Fuel, invoice.Tax}
+
+// isNumberedFee reports whether a row's tracking number is only the number of an account fee. A charge that only a parcel can
+// have shows that it is a tracking number which has lost its leading zeros.
+func (b billing) isNumberedFee(r *sheet.Row, base invoice.Line, currency string) bool {
+	if !feeNumber.MatchString(base.TrackingNo) || base.OriginalTrackingNo != "" {
+		return false
+	}
+	if base.TrackingNo = ""; b.isShipment(r, base, currency) {
+		return false
+	}
+	var named bool
+	for _, p := range b.pairs {
+		if label, cents := r.Words(p.Label), r.Money(p.Amount, currency).Cents; cents != 0 {
+			if kind, _ := sortCharge(label, cents, true); !slices.Contains(feeKinds, kind) {
+				return false
+			}
+			named = true
+		}
+	}
+	return named
 }
 
 func abs(n int64) int64 { return max(n, -n) }

@@ -44,7 +44,7 @@ var chargeNames = invoice.NewChargeTable(map[invoice.Kind]string{
 	invoice.Chargeback:        "Rebill, Rebill Fee, Payor Rebill, Chargeback",
 	invoice.Brokerage:         "Entry Fee",
 	invoice.InvoiceLevel: `Late Fee, Late Payment Fee, Pickup Fee, Weekly Pickup, Weekly Pickup Fee, Weekly Service Charge,
-		Regularly Scheduled Pickup Mon-Fri`,
+		Weekly Service Chg, Regularly Scheduled Pickup Mon-Fri`,
 })
 
 // correctionSuffix turns the name of a charge into the name of its correction.

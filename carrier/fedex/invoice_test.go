@@ -127,3 +127,23 @@ func TestOnlyTheRowOfAPieceMayLackItsAmount(t *testing.T) {
 	require.Zero(t, read.Lines[0].Amount.Cents)
 	require.Len(t, read.Rejects, 2)
 }
+
+// The fees are as in the invoices of the GitHub repository spotcircuit/parcelaudit.
+func TestAShortNumberWithoutTransportationIsAnAccountFee(t *testing.T) {
+	t.Parallel()
+	for row, want := range map[string]string{
+		"606100001,0,20.00,Weekly Service Chg,20.00,,":                                "invoice_level",
+		"1000002,,36.00,Fuel Surcharge,6.00,Regularly Scheduled Pickup Mon-Fri,30.00": "invoice_level invoice_level",
+		"1000002,,9.00,Some New Fee,9.00,,":                                           "unknown",
+		"770000000001,0,20.00,Weekly Service Chg,20.00,,":                             "770000000001invoice_level",
+		"770000000001,0,9.00,AHS - Weight,9.00,,":                                     "770000000001accessorial",
+		"606100001,8.00,9.00,Fuel Surcharge,1.00,,":                                   "606100001fuel 606100001freight",
+		"70000000001,0,24.00,Address Correction,24.00,,":                              "70000000001address_correction",
+	} {
+		var lines []string
+		for _, l := range invoicetest.Read(t, fedex.BillingOnline{}, billingHeader+"1,20260328,7,9.00,"+row+"\n").Lines {
+			lines = append(lines, l.TrackingNo+string(l.Kind))
+		}
+		require.Equal(t, want, strings.Join(lines, " "), row)
+	}
+}

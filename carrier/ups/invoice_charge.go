@@ -35,13 +35,20 @@ var chargeNames = invoice.NewChargeTable(map[invoice.Kind]string{
 	invoice.AddressCorrection: "Address Correction",
 	invoice.Weight:            "Shipping Charge Correction",
 	invoice.VoidCredit:        "Void",
-	invoice.ServiceCredit:     "Guaranteed Service Refund, Service Guarantee, Guarantee",
+	invoice.ServiceCredit:     "GSR, Guaranteed Service Refund, Service Guarantee, Guarantee",
 	invoice.Chargeback:        "Chargeback",
+	invoice.InvoiceLevel:      "Service Charge, Late Payment Fee, Payment Processing Fee, Same Day Pickup, Future Day Pickup",
 })
 
 // sort sets the kind of a line.
 func (c charge) sort(line *invoice.Line) {
 	named := chargeNames.Leading(line.Text)
+	if c.detail == "GSR" {
+		named = invoice.ServiceCredit
+	}
+	if named == invoice.InvoiceLevel || c.category == "MIS" && c.detail == "SVCH" {
+		dropFeeNumber(line)
+	}
 	line.Informative = c.class == "INF"
 	line.Correction = c.category == "ADJ" && named != invoice.Freight
 	line.Kind = c.kind(named, line.Correction)
@@ -49,19 +56,27 @@ func (c charge) sort(line *invoice.Line) {
 		line.Kind = levy
 	}
 	shipment := line.TrackingNo != "" || line.MasterTrackingNo != "" || line.Reference != "" ||
-		c.category == "SHP" || c.category == "RTN" || named == invoice.Freight
+		named != invoice.InvoiceLevel && (c.category == "SHP" || c.category == "RTN") || named == invoice.Freight
 	switch {
-	case named == invoice.VoidCredit && line.Amount.Cents > 0:
-		// A reversed void charges again.
+	case line.Amount.Cents > 0 && (named == invoice.VoidCredit || named == invoice.ServiceCredit && line.Kind == invoice.Freight):
+		// A reversed void or refund charges again.
 		line.Kind, line.Correction = invoice.Adjustment, true
-	case named == invoice.VoidCredit, named == invoice.Chargeback, named == invoice.ServiceCredit && line.Amount.Cents < 0:
+	case named == invoice.VoidCredit, named == invoice.Chargeback, named == invoice.ServiceCredit && line.Amount.Cents <= 0:
 		line.Kind, line.Correction = named, false
 	case line.Kind.InPrice() && c.category == "RTN" && c.detail == "RTS":
 		// The surcharges on a return to sender are no part of the label's price either.
 		line.Kind = invoice.Return
-	case line.Kind.InPrice() && !shipment:
+	case !shipment && (line.Kind.InPrice() || named == invoice.InvoiceLevel && line.Kind == invoice.Adjustment):
 		// UPS classifies weekly fees as freight or fuel.
 		line.Kind, line.Correction = invoice.InvoiceLevel, false
+	}
+}
+
+// dropFeeNumber removes a number that is too short to be a parcel's, such as that of a pickup request, from an account fee.
+func dropFeeNumber(line *invoice.Line) {
+	const shortestTrackingNo = 12
+	if len(line.TrackingNo) < shortestTrackingNo && len(line.MasterTrackingNo) < shortestTrackingNo {
+		line.TrackingNo, line.MasterTrackingNo = "", ""
 	}
 }
 

@@ -98,6 +98,10 @@ func (c summaryColumns) read(r *sheet.Row, lines []invoice.Line) []invoice.Line 
 		line.Kind = invoice.InvoiceLevel
 	case line.Kind == invoice.VoidCredit && line.Amount.Cents > 0:
 		line.Kind = invoice.Adjustment
+	case line.Kind == invoice.Freight && chargeNames.Leading(detail) == invoice.Return:
+		line.Kind = invoice.Return
+	case line.Kind == invoice.InvoiceLevel:
+		dropFeeNumber(&line)
 	}
 	line.LineNo = summaryLineNo(line, summarySections.Kind(detail, section))
 	incentive := c.incentiveOf(r, line)

@@ -56,6 +56,12 @@ func TestCharges(t *testing.T) {
 		{"ADJ", "ADJ", "FRT", "Guaranteed Service Refund", "-1.00", invoice.ServiceCredit, false},
 		{"ADJ", "ADJ", "ACC", "Chargeback Fee", "1.00", invoice.Chargeback, false},
 		{"ADJ", "ADJ", "FRT", "Void Ground", "1.00", invoice.Adjustment, true},
+		{"MIS", "GSR", "FRT", "GSR Next Day Air Commercial", "-1.00", invoice.ServiceCredit, false},
+		{"MIS", "GSR", "ACC", "GSR Residential Surcharge", "-1.00", invoice.ServiceCredit, false},
+		{"MIS", "GSR", "FRT", "GSR Shipping Charge Correction", "0.00", invoice.ServiceCredit, false},
+		{"MIS", "GSR", "FRT", "Erstattung", "-1.00", invoice.ServiceCredit, false},
+		{"MIS", "GSR", "FRT", "GSR Next Day Air Commercial", "1.00", invoice.Adjustment, true},
+		{"ADJ", "VOID", "FRT", "Void Ground Commercial", "-1.00", invoice.VoidCredit, false},
 		{"RTN", "RTS", "FRT", "Returns Ground", "1.00", invoice.Return, false},
 		{"RTN", "PRL", "FRT", "Returns Ground", "1.00", invoice.Freight, false},
 	} {
@@ -69,6 +75,22 @@ func TestCharges(t *testing.T) {
 			require.Equal(t, tt.correction, k.Lines[0].Correction)
 		})
 	}
+}
+
+// The names are from the GitHub repository jfdelascarreras/logifacts, which does not show their tracking column.
+func TestAnAccountFeeHasNoParcel(t *testing.T) {
+	t.Parallel()
+	for _, fee := range []map[int]string{
+		{21: "606100001", 35: "MIS", 36: "SVCH", 46: "Service Charge"},
+		{21: "29A1B2C3D4E", 35: "ADJ", 36: "OCG", 46: "Same Day Pickup - Alternate Address - Web Request"},
+		{21: "", 35: "SHP", 36: "IMP", 44: "ACC", 46: "Late Payment Fee"},
+	} {
+		l := invoicetest.Read(t, ups.BillingData{}, row(fee)).Lines[0]
+		require.Equal(t, invoice.InvoiceLevel, l.Kind, l.Text)
+		require.Empty(t, l.TrackingNo, l.Text)
+	}
+	const parcel = "1ZA123450300000011"
+	require.Equal(t, parcel, invoicetest.Read(t, ups.BillingData{}, row(map[int]string{21: parcel, 46: "Service Charge"})).Lines[0].TrackingNo)
 }
 
 func TestAnotherCurrencyThanTheTotalsStatesNone(t *testing.T) {

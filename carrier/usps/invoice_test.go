@@ -47,3 +47,15 @@ func TestACombinedTransactionIsBookedOnce(t *testing.T) {
 	require.Len(t, rejected, 1)
 	require.Contains(t, rejected[0].Advice, "with the column Postage")
 }
+
+func TestAnAccountNumberLosesItsThousandsSeparators(t *testing.T) {
+	t.Parallel()
+	for written, want := range map[string]string{
+		"1,000,000,001": "1000000001", "1,000,000,001.00": "1000000001", "1.000.000.001": "1000000001", "1.000.000.001,00": "1000000001",
+		"1 000 000 001": "1000000001", "1'000'000'001": "1000000001", "1,000": "1000",
+		"0012": "0012", "12.345": "12.345", "A1,000": "A1,000",
+	} {
+		file := "epsAcctNum,epsTranId,tranAmt,tranDate,tranType,pic\n\"" + written + "\",501,7.00,2026-03-02,PURCHASE,P1\n"
+		require.Equal(t, want, invoicetest.Read(t, usps.Transactions{}, file).Lines[0].Account, written)
+	}
+}

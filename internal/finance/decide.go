@@ -132,7 +132,7 @@ func (d Decision) checkSeen(ctx context.Context, tx pgx.Tx) error {
 	}
 	rows, _ := tx.Query(ctx, `
 		SELECT finding_id, state, state = $2 AND (
-			SELECT strpos(why, $4) > 0 -- A write-off or a credit adds to the reason.
+			SELECT strpos(why, $4) > 0 -- A credit adds to the reason, and so did an earlier release's write-off.
 			FROM finding_changes c WHERE c.finding_id = f.finding_id AND actor = $3 ORDER BY change_id DESC LIMIT 1) IS TRUE
 		FROM findings f WHERE finding_id = ANY ($1) ORDER BY finding_id FOR UPDATE`, d.IDs, d.Action.State(), by.Actor, by.Why)
 	_, err = pgx.ForEachRow(rows, []any{&id, &state, &repeat}, func() error {

@@ -5,8 +5,6 @@ import (
 	"strconv"
 	"strings"
 	"time"
-
-	"waybill/reconcile/store"
 )
 
 // Decision is an entry of the audit log.
@@ -27,7 +25,6 @@ func (d Decision) Topic() string {
 }
 
 // auditSources are the tables in which the console, the API and the commands record decisions.
-// $5 is the prefix of a write-off's reason.
 var auditSources = []string{
 	`SELECT recorded_at, entry_id * 5, actor, action, subject, reason FROM audit_log`,
 	// A cancellation is in the timeline and, unless an older release made it, in audit_log. One transaction writes both.
@@ -38,9 +35,8 @@ var auditSources = []string{
 		))`,
 	`SELECT changed_at, change_id * 5 + 2, actor, 'finding.' || CASE WHEN written_off THEN 'write_off' WHEN state = 'new' OR state = coalesce((
 			SELECT state FROM finding_changes WHERE finding_id = c.finding_id AND change_id + 0 < c.change_id ORDER BY change_id + 0 DESC LIMIT 1
-		), 'open') THEN 'note' ELSE state END, finding_id,
-			CASE WHEN written_off THEN substr(why, length($5::text) + 1) ELSE why END
-		FROM finding_changes AS c, LATERAL (SELECT state = 'acknowledged' AND starts_with(why, $5::text)) AS w (written_off)
+		), 'open') THEN 'note' ELSE state END, finding_id, why
+		FROM ` + findingChanges + ` AS c
 		WHERE actor <> 'reconcile'`,
 	`SELECT began_at, recovery_id * 5 + 3, began_by, 'recovery.begin', 'Database', began_why FROM recoveries`,
 	`SELECT ended_at, recovery_id * 5 + 4, ended_by, 'recovery.end', 'Database', ended_why FROM recoveries`,
@@ -62,6 +58,6 @@ func (s Store) Decisions(ctx context.Context, actor, cursor string) (Page[Decisi
 		SELECT d.*, coalesce(CASE WHEN action LIKE 'intent.%' THEN (
 			SELECT coalesce(order_text, order_id::text) FROM all_intents WHERE intent_id = d.subject::uuid
 		) END, '')
-		FROM (`+strings.Join(parts, " UNION ALL ")+`) AS d`+newest, at, seq, actor, PageSize+1, store.WriteOffPrefix)
+		FROM (`+strings.Join(parts, " UNION ALL ")+`) AS d`+newest, at, seq, actor, PageSize+1)
 	return paginate(items, func(d Decision) string { return formatCursor(d.At, strconv.Itoa(d.Seq)) }), err
 }

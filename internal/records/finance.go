@@ -73,3 +73,25 @@ func (s Store) TimeZones(ctx context.Context) (map[string]string, error) {
 	})
 	return zones, err
 }
+
+// findingChanges is the table finding_changes with the column written_off. An entry of release 0.6.0 or earlier has no action, and
+// marks a write-off by a prefix of its reason.
+const findingChanges = `(
+	SELECT change_id, finding_id, changed_at, state, actor, prefixed OR action IS NOT DISTINCT FROM 'write_off' AS written_off,
+		CASE WHEN prefixed THEN substr(why, length('` + store.WriteOffPrefix + `') + 1) ELSE why END AS why
+	FROM finding_changes,
+		LATERAL (SELECT action IS NULL AND state = 'acknowledged' AND starts_with(why, '` + store.WriteOffPrefix + `')) AS p (prefixed)
+)`
+
+// FindingChange is an entry in a finding's history. Its Why has no prefix.
+type FindingChange struct {
+	store.Change
+	WrittenOff bool
+}
+
+// FindingHistory returns the history of a finding, oldest first.
+func (s Store) FindingHistory(ctx context.Context, id string) ([]FindingChange, error) {
+	// The subquery hides the id from the planner, whose stale statistics may say that one finding has most of the rows.
+	return list[FindingChange](ctx, s, `
+		SELECT changed_at, state, actor, why, written_off FROM `+findingChanges+` AS c WHERE finding_id = (SELECT $1::text) ORDER BY change_id`, id)
+}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/finance/caveat"
 	"waybill/reconcile"
 	"waybill/reconcile/internal/record"
 )
@@ -55,10 +56,14 @@ const clearQuery = `
 				WHERE f.kind = 'never_billed' AND l.label_id = ` + labelOfFinding + ` AND l.bought_at < @begin
 					AND NOT EXISTS (SELECT FROM staged_numbers n WHERE n.key = ` + labelKey + `)
 			)
-		RETURNING finding_id, credited_cents
+		RETURNING finding_id, credited_cents, ` + caveat.MootClaim + ` AS moot
 	)
 	INSERT INTO finding_changes (finding_id, state, actor, why)
-	SELECT finding_id, 'cleared', @actor, CASE WHEN credited_cents > 0 THEN 'credited by the carrier' ELSE 'no longer found' END FROM cleared`
+	SELECT finding_id, 'cleared', @actor, CASE
+		WHEN credited_cents > 0 THEN 'credited by the carrier'
+		WHEN moot THEN 'no longer found, so withdraw its claim if you have sent it'
+		ELSE 'no longer found'
+	END FROM cleared`
 
 // saveFindings updates what was found and clears what was not.
 func (e *evaluation) saveFindings(ctx context.Context) error {
@@ -83,7 +88,8 @@ func (e *evaluation) readCleared(ctx context.Context) (err error) {
 	if e.Cleared, err = pgx.CollectRows(rows, record.Scan); err != nil {
 		return err
 	}
-	return e.tx.QueryRow(ctx, `SELECT greatest(count(*) - 100, 0)`+cleared, e.args()).Scan(&e.MoreCleared)
+	return e.tx.QueryRow(ctx, `SELECT greatest(count(*) - 100, 0), count(*) FILTER (WHERE `+caveat.MootClaim+`)`+cleared, e.args()).
+		Scan(&e.MoreCleared, &e.Caveats.MootClaims)
 }
 
 func (e *evaluation) saveInvoices(ctx context.Context) error {

@@ -37,29 +37,6 @@ const taxBaseQuery = `
 	) AS untaxed
 	GROUP BY 1`
 
-// ratesQuery finds the usual rates of fuel and of tax on each invoice. It considers the parcels with one freight line and one
-// line of the levy, and ignores rates that under 1% of them have. See [reconcile.InvoiceSums].
-const ratesQuery = `
-	WITH parcels AS (
-		SELECT bill_no, sum(cents)::bigint AS total,
-			count(*) FILTER (WHERE kind = 'fuel') AS fuel_lines, coalesce(sum(cents) FILTER (WHERE kind = 'fuel'), 0)::bigint AS fuel,
-			count(*) FILTER (WHERE kind = 'tax') AS tax_lines, coalesce(sum(cents) FILTER (WHERE kind = 'tax'), 0)::bigint AS tax
-		FROM staged_lines
-		WHERE bill_no = ANY (@changed_bills) AND tracking_no <> '' AND (kind = 'tax' OR kind <> ALL (@untaxed_kinds))
-		GROUP BY bill_no, tracking_no
-		HAVING count(*) FILTER (WHERE kind = 'freight' AND cents > 0) = 1
-	), rates AS (
-		SELECT bill_no, is_tax, round(100 * cents::float / base) AS percent, count(*) / sum(count(*)) OVER (PARTITION BY bill_no, is_tax) AS share
-		FROM parcels, LATERAL (VALUES (false, fuel_lines, fuel, total - tax - fuel), (true, tax_lines, tax, total - tax)) AS levy (is_tax, lines, cents, base)
-		WHERE lines = 1 AND base > 0
-		GROUP BY 1, 2, 3
-	)
-	SELECT bill_no,
-		coalesce(bit_or(1::bigint << percent::int) FILTER (WHERE NOT is_tax), 0),
-		coalesce(bit_or(1::bigint << percent::int) FILTER (WHERE is_tax), 0)
-	FROM rates WHERE percent BETWEEN 1 AND 62 AND share >= 0.01
-	GROUP BY 1`
-
 // volumeQuery counts the labels whose freight each invoice bills, and adds up their prices.
 const volumeQuery = `
 	SELECT bill_no, count(*), sum(cost_cents)
@@ -104,14 +81,6 @@ func (e *evaluation) sumInvoices(ctx context.Context) error {
 	}
 	if err != nil {
 		return fmt.Errorf("adding up tax and fees: %w", err)
-	}
-	var fuelRates, taxRates int64
-	if err := e.eachWith(ctx, ratesQuery, args, []any{&id, &fuelRates, &taxRates}, func() {
-		sums := e.next.Sums[id]
-		sums.FuelRates, sums.TaxRates = fuelRates, taxRates
-		e.next.Sums[id] = sums
-	}); err != nil {
-		return fmt.Errorf("finding the rates of fuel and tax: %w", err)
 	}
 	var volume reconcile.Sum
 	if err := e.eachWith(ctx, volumeQuery, args, []any{&id, &volume.Count, &volume.Cents}, func() { e.next.Volumes[id] = volume }); err != nil {

@@ -40,7 +40,7 @@ const (
 var fedexTexts = map[Kind]string{ //nolint:gosec // G101: a credit, no credentials.
 	Fuel: "Fuel Surcharge", Residential: "Residential Delivery", Area: "Delivery Area Surcharge",
 	Accessorial: "Signature Service", Correction: "Weight Correction", AddressFix: "Address Correction",
-	ServiceCredit: "Money-Back Guarantee", Chargeback: "Payor Rebill", InvoiceLevel: "Weekly Pickup", Unknown: "Kilonova Handling",
+	ServiceCredit: "Money-Back Guarantee", Chargeback: "Payor Rebill", InvoiceLevel: "Weekly Service Chg", Unknown: "Kilonova Handling",
 }
 
 // fedex writes a file of FedEx Billing Online (US): a row for each shipment, its charges in pairs of
@@ -91,6 +91,9 @@ func (b *builder) fedexValues(inv *Invoice, x Billing, consolidated bool) map[st
 		"TDMasterTrackingID":            b.id(x.MasterNo),
 		"Original Customer Reference":   x.Person.name,
 		"Original Ref#2":                x.Reference,
+	}
+	if x.sum(InvoiceLevel) != 0 { // An account fee has a number of nine digits.
+		v["Express or Ground Tracking ID"] = b.id("6" + inv.Date.Format("20060102"))
 	}
 	if len(x.TrackingNo) == 14 && !x.refused {
 		v["Ground Tracking ID Prefix"] = x.TrackingNo[:2]

@@ -44,19 +44,18 @@ type upsWords struct {
 }
 
 var upsCodes = map[Kind]upsWords{
-	Freight:     {"SHP", "NSD", "FRT", "003", "Ground Commercial"},
-	Fuel:        {"SHP", "NSD", "FSC", "FSC", "Fuel Surcharge"},
-	Residential: {"SHP", "NSD", "ACC", "RES", "Residential Surcharge"},
-	Area:        {"SHP", "NSD", "ACC", "DAS", "Delivery Area Surcharge"},
-	Accessorial: {"SHP", "NSD", "ACC", "DCS", "Delivery Confirmation Signature"},
-	Correction:  {"ADJ", "ADJ", "FRT", "003", "Shipping Charge Correction Ground"},
-	AddressFix:  {"ADJ", "ADC", "ACC", "ADC", "Address Correction Ground"},
-	VoidCredit:  {"ADJ", "ADJ", "FRT", "003", "Void Ground Commercial"},
-	// UPS guarantees by service, and says so in the credit's name.
-	ServiceCredit: {"ADJ", "ADJ", "FRT", "003", "Guaranteed Service Refund Ground"},
+	Freight:       {"SHP", "NSD", "FRT", "003", "Ground Commercial"},
+	Fuel:          {"SHP", "NSD", "FSC", "FSC", "Fuel Surcharge"},
+	Residential:   {"SHP", "NSD", "ACC", "RES", "Residential Surcharge"},
+	Area:          {"SHP", "NSD", "ACC", "DAS", "Delivery Area Surcharge"},
+	Accessorial:   {"SHP", "NSD", "ACC", "DCS", "Delivery Confirmation Signature"},
+	Correction:    {"ADJ", "SCC", "FRT", "003", "Shipping Charge Correction Ground"},
+	AddressFix:    {"ADJ", "ADC", "FRT", "003", "Address Correction Ground"},
+	VoidCredit:    {"ADJ", "ADJ", "FRT", "003", "Void Ground Commercial"},
+	ServiceCredit: {"MIS", "GSR", "FRT", "003", "GSR Ground Commercial"},
 	Chargeback:    {"ADJ", "ADJ", "MSC", "CBF", "Chargeback Ground Commercial"},
 	Tax:           {"SHP", "NSD", "TAX", "01", "State Sales Tax"},
-	InvoiceLevel:  {"MIS", "SVCH", "MSC", "SVC", "Service Charge"},
+	InvoiceLevel:  {"MIS", "SVCH", "FRT", "205", "Service Charge"},
 	Unknown:       {"SHP", "NSD", "QQQ", "Q7", "Kilonova Handling"},
 	Informative:   {"SHP", "NSD", "INF", "", "Package Dimensions"},
 	Counted:       {"SHP", "NSD", "INF", "", "Package Dimensions"},
@@ -69,7 +68,7 @@ func (b *builder) upsWordsOf(x Billing, i int) upsWords {
 	words := upsCodes[c.Kind]
 	switch {
 	case c.Kind == Freight && x.Late:
-		words = upsWords{"ADJ", "ADJ", "FRT", "003", "Not Previously Billed Ground Commercial"}
+		words = upsWords{"ADJ", "CLB", "FRT", "003", "Not Previously Billed Ground Commercial"}
 	case c.Kind == Fuel && b.style.comma:
 		words.text = "Treibstoffzuschl."
 	}

@@ -35,7 +35,7 @@ var usualKinds = []struct {
 	words *regexp.Regexp
 	kind  invoice.Kind
 }{
-	{regexp.MustCompile(`guarantee|late delivery|service credit`), invoice.ServiceCredit},
+	{regexp.MustCompile(`guarantee|\bgsr\b|late delivery|service credit`), invoice.ServiceCredit},
 	{regexp.MustCompile(`void|refund|cancel|storno`), invoice.VoidCredit},
 	{regexp.MustCompile(`top.?up|recharge|deposit|funds|transfer`), invoice.Transfer},
 	{regexp.MustCompile(`address corr`), invoice.AddressCorrection},

@@ -79,9 +79,10 @@ var guides = map[reconcile.Kind]guide{
 		claim:  "Charged more than once for one shipment",
 	},
 	reconcile.PossibleDuplicateLine: {
-		title:  "Possible duplicate line",
-		action: "Check that the shipment was a single parcel. Mark the finding as disputed to add it to the dispute file.",
-		claim:  "Charged more than once for one shipment",
+		title: "Possible duplicate line",
+		action: "Check that the line is not for a second parcel, or the fuel or tax on another charge. " +
+			"Mark the finding as disputed to add it to the dispute file.",
+		claim: "Charged more than once for one shipment",
 	},
 	reconcile.BilledNoLabel: {
 		title:  "Billed without a matching label",

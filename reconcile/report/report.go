@@ -120,8 +120,9 @@ type Report struct {
 	balances *table
 	page     *bytes.Buffer
 
-	// published is set by Publish.
-	published *summary
+	// published and mootClaims are set by Publish.
+	published  *summary
+	mootClaims int64
 }
 
 // Open starts a report in dir, and creates dir if necessary. An existing report stays until [Report.Publish] replaces it.
@@ -191,7 +192,7 @@ func (r *Report) Publish(run Run) error {
 	if err := r.files.place(stale); err != nil {
 		return err
 	}
-	r.published = s
+	r.published, r.mootClaims = s, run.Caveats.MootClaims
 	return nil
 }
 

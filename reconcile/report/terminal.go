@@ -241,7 +241,8 @@ func (r *Report) printUrgent(w io.Writer) {
 	}
 }
 
-// Headlines describes up to limit findings that need review, one per line, errors first.
+// Headlines describes up to limit findings that need review, one per line, errors first. A last line counts
+// the claims to withdraw, if there are any.
 func (r *Report) Headlines(limit int) []string {
 	t := r.tally
 	var lines []string
@@ -252,6 +253,10 @@ func (r *Report) Headlines(limit int) []string {
 	}
 	if more > 0 {
 		lines = append(lines, fmt.Sprintf("and %d more", more))
+	}
+	if r.mootClaims > 0 {
+		lines = append(lines, "Withdraw "+count(r.mootClaims, "claim")+", if sent, that Waybill no longer makes. "+
+			"For the list, run `waybill reconcile disputes`, or open Disputes in the console.")
 	}
 	return lines
 }

@@ -22,6 +22,8 @@ type Col struct {
 
 	// constant is what every row says in a column that the file does not have.
 	constant string
+	// isAccount is true for the column of the account number.
+	isAccount bool
 }
 
 // Constant returns a column that has the same value in every row, and is not read from the file.
@@ -122,7 +124,9 @@ func (h *Header) Account(name string, others ...string) Col {
 	c := cmp.Or(h.Optional(name, others...), Constant(name, h.table.Account))
 	if !c.Present() {
 		h.missing = append(h.missing, name+" (or set --account)")
+		return c
 	}
+	c.isAccount = true
 	return c
 }
 

@@ -95,10 +95,16 @@ func (r *Row) NeedText(c Col) string {
 // wholeNumber matches an identifier that was formatted as a number.
 var wholeNumber = regexp.MustCompile(`^(\d+)[.,]00?$`)
 
+// groupedNumber matches digits with thousands separators. A single point is left alone, because it may be part of the number.
+var groupedNumber = regexp.MustCompile(`^([1-9]\d{0,2}(?:(?:,\d{3})+|(?:\.\d{3}){2,}|(?:['’]\d{3})+))(?:[.,]00?)?$`)
+
 // ID returns an identifier, with its leading zeros. It rejects the row if the identifier is too long, or has lost digits in
 // a spreadsheet.
 func (r *Row) ID(c Col) string {
 	value := invoice.CleanID(r.Text(c))
+	if c.isAccount && strings.ContainsAny(value, ".,'’") && groupedNumber.MatchString(value) {
+		value = strings.NewReplacer(",", "", ".", "", "'", "", "’", "").Replace(groupedNumber.ReplaceAllString(value, "$1"))
+	}
 	if strings.ContainsAny(value, ".,") {
 		value = wholeNumber.ReplaceAllString(value, "$1")
 	}

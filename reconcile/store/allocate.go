@@ -187,7 +187,7 @@ func (a allocator) note(ctx context.Context, f Candidate, settled bool, what str
 	if settled {
 		return record.Credit(ctx, a.tx, f.ID, a.actor, why)
 	}
-	return record.Note(ctx, a.tx, f.ID, f.State, a.actor, why)
+	return record.Note(ctx, a.tx, f.ID, f.State, string(Credit), a.actor, why)
 }
 
 func (a allocator) audit(ctx context.Context, invoiceNo, detail string) error {
@@ -222,7 +222,7 @@ func (s *Store) UndoCredit(ctx context.Context, id, actor, why string) (c Accoun
 			if f.State == reconcile.CreditedBack {
 				err = cmp.Or(err, record.Uncredit(ctx, a.tx, f.Finding, a.actor, why))
 			} else {
-				err = cmp.Or(err, record.Note(ctx, a.tx, f.ID, f.State, a.actor, why))
+				err = cmp.Or(err, record.Note(ctx, a.tx, f.ID, f.State, "", a.actor, why))
 			}
 		}
 		return err

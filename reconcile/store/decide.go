@@ -126,7 +126,7 @@ func (d Decision) decideTogether(ctx context.Context, tx pgx.Tx) (changed int, r
 		return err
 	})
 	if err == nil {
-		err = record.ChangeAll(ctx, tx, ids, cents, d.Action.State(), d.Action == WriteOff, d.Actor, d.recordedWhy())
+		err = record.ChangeAll(ctx, tx, ids, cents, d.Action.State(), string(d.Action), d.Actor, d.Why)
 	}
 	return len(ids), slices.DeleteFunc(slices.Clone(d.IDs), func(id string) bool { return done[id] }), err
 }
@@ -153,20 +153,16 @@ func (d Decision) decide(ctx context.Context, a allocator, id string) (changes b
 		return false, err
 	}
 	if d.Action == Note {
-		return true, record.Note(ctx, a.tx, id, f.State, d.Actor, d.Why)
+		return true, record.Note(ctx, a.tx, id, f.State, string(Note), d.Actor, d.Why)
 	}
-	return true, record.ChangeAll(ctx, a.tx, []string{id}, []int64{f.Stake().Amount()}, d.Action.State(), d.Action == WriteOff, d.Actor, d.recordedWhy())
+	return true, record.ChangeAll(ctx, a.tx, []string{id}, []int64{f.Stake().Amount()}, d.Action.State(), string(d.Action), d.Actor, d.Why)
 }
 
-func (d Decision) recordedWhy() string {
-	if d.Action == WriteOff {
-		return WriteOffPrefix + d.Why
-	}
-	return d.Why
-}
-
-// WriteOffPrefix starts the reason of a write-off in a finding's history.
+// WriteOffPrefix starts the [Change.Why] of a write-off. It is not stored, and a person's note may start with it too.
 const WriteOffPrefix = "written off: "
+
+// shownWhy is the [Change.Why] of a history entry. An entry of release 0.6.0 or earlier has no action, and stores the prefix.
+const shownWhy = `CASE action WHEN 'write_off' THEN '` + WriteOffPrefix + `' ELSE '' END || c.why`
 
 // prepare updates the choice of invoice version, and reports whether the decision changes anything.
 func (d Decision) prepare(ctx context.Context, tx pgx.Tx, f reconcile.Finding) (bool, error) {

@@ -181,7 +181,8 @@ func (s *Store) Finding(ctx context.Context, id string) (reconcile.Finding, []Ch
 		return f, nil, err
 	}
 	// The subquery hides the id from the planner, whose stale statistics may say that one finding has most of the rows.
-	rows, _ := s.db.Query(ctx, `SELECT changed_at, state, actor, why FROM finding_changes WHERE finding_id = (SELECT $1::text) ORDER BY change_id`, id)
+	rows, _ := s.db.Query(ctx, `
+		SELECT changed_at, state, actor, `+shownWhy+` FROM finding_changes c WHERE finding_id = (SELECT $1::text) ORDER BY change_id`, id)
 	history, err := pgx.CollectRows(rows, pgx.RowToStructByPos[Change])
 	return f, history, err
 }

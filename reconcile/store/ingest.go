@@ -158,8 +158,13 @@ func (f File) auditDetail() string {
 	return fmt.Sprintf("%s; SHA-256 %.12s", detail, f.SHA256)
 }
 
-// readsAlike is true of a stored reading of reader version 3 that version 4, with the options $3, would only repeat.
-const readsAlike = `regexp_replace(options, '^v3 ', 'v4 ') = $3 AND rejected = 0 AND format NOT IN ('', 'usps-eps', 'easypost-payments')`
+// readsAlike is true of a stored reading "f" of reader version 3 or 4 that version 5, with the options $3, would only repeat. A reading
+// also stays if its account number has separators, because the ids of its findings depend on that spelling.
+const readsAlike = `regexp_replace(options, '^v[34] ', 'v5 ') = $3 AND rejected = 0 AND CASE
+	WHEN format IN ('usps-eps', 'easypost-payments') THEN starts_with(options, 'v4 ')
+	WHEN format IN ('ups', 'fedex', 'fedex-intl') THEN EXISTS (SELECT FROM invoices i WHERE i.file_id = f.file_id AND i.account ~ '[.,]')
+	ELSE format <> ''
+END`
 
 // supersede retires earlier readings of the file, unless they used the same options.
 func (w *writer) supersede(ctx context.Context) error {
@@ -170,7 +175,7 @@ func (w *writer) supersede(ctx context.Context) error {
 	err := w.tx.QueryRow(ctx, `
 		SELECT coalesce(bool_and(options = $3 OR `+readsAlike+`), false), coalesce(jsonb_agg(reading) -> 0, '{}'), jsonb_object_agg(carrier, file_id),
 			array_agg(file_id), coalesce(sum(lines), 0)::bigint
-		FROM invoice_files
+		FROM invoice_files f
 		WHERE sha256 = $1 AND NOT superseded AND ($2 = '' OR carrier IN ($2, $4))`,
 		w.file.SHA256, w.Options.Carrier, w.Options.String(), Unassigned,
 	).Scan(&known.Known, &known.Reading, &known.IDs, &w.earlier, &w.earlierLines)

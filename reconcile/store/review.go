@@ -161,7 +161,10 @@ func (s *Store) DecideAll(ctx context.Context, d GroupDecision) (changed int, er
 		return 0, fmt.Errorf("%w: the state of a group must be waiting, disputed or acknowledged", ErrInvalid)
 	}
 	decision := Decision{Action: d.Action, Actor: actor, Why: why}
-	args["digest"], args["actor"], args["why"] = d.Digest, actor, decision.recordedWhy()
+	args["digest"], args["actor"], args["action"], args["why"] = d.Digest, actor, d.Action, why
+	if d.Action == WriteOff {
+		args["why"] = WriteOffPrefix + why
+	}
 	err = pgx.BeginFunc(ctx, s.db, func(tx pgx.Tx) error {
 		var seen, repeat bool
 		err := tx.QueryRow(ctx, `
@@ -180,7 +183,7 @@ func (s *Store) DecideAll(ctx context.Context, d GroupDecision) (changed int, er
 		err = tx.QueryRow(ctx, `
 			SELECT EXISTS (
 				SELECT FROM findings JOIN finding_changes c USING (finding_id, state)
-				WHERE c.actor = @actor AND c.why = @why AND `+findingMatches+`
+				WHERE c.actor = @actor AND coalesce(c.action, @action) = @action AND `+shownWhy+` = @why AND `+findingMatches+`
 				GROUP BY changed_at HAVING to_hex(`+findingsHash+`) = @digest)`, args).Scan(&repeat)
 		if err != nil || repeat {
 			return err

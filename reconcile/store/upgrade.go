@@ -74,7 +74,7 @@ func (a allocator) allocateEarlierCredit(ctx context.Context, id string) error {
 		_, err = a.credit(ctx, open, decided)
 	}
 	if errors.Is(err, errCreditsUsed) {
-		return record.Note(ctx, a.tx, id, open.State, a.actor, "no unallocated credit is left for it")
+		return record.Note(ctx, a.tx, id, open.State, "", a.actor, "no unallocated credit is left for it")
 	}
 	return err
 }

@@ -16,7 +16,7 @@ type specimen struct {
 	id        int
 	account   string
 	taxRate   int64 // in percent
-	fuelRate  int64 // of the current parcel, in basis points
+	fuelRate  int64 // in basis points
 	purchases []purchase
 	invoices  [3]*specimenInvoice
 	serial    int
@@ -25,6 +25,10 @@ type specimen struct {
 	repeats amounts
 	// rebilled has the numbers with a credit. They are not damaged, because a credit may be for either of two equal charges.
 	rebilled []string
+	// equalLevies has the fuel and tax that is owed, but equals an earlier line of its parcel. It is keyed like repeats.
+	equalLevies amounts
+	// correct has the invoices before the damage.
+	correct [3]statement
 }
 
 // specimenInvoice records an invoice's amounts before tax.
@@ -37,7 +41,7 @@ type specimenInvoice struct {
 }
 
 func newSpecimen(rng *rand.Rand, l layout, id, position int) *specimen {
-	s := &specimen{layout: l, rng: rng, id: id, account: fmt.Sprint(600000 + id), fuelRate: 1200 + 25*rng.Int64N(100), repeats: amounts{}}
+	s := &specimen{layout: l, rng: rng, id: id, account: fmt.Sprint(600000 + id), fuelRate: 1200 + 25*rng.Int64N(100), repeats: amounts{}, equalLevies: amounts{}}
 	date, interval := firstDay+5, day(7)
 	if l.carrier == easypost { // A wallet has no account number, so each specimen has its own days.
 		s.account, date, interval = wallet, date+day(3*position), 1
@@ -56,10 +60,7 @@ func newSpecimen(rng *rand.Rand, l layout, id, position int) *specimen {
 	}
 	// Half of the specimens raise some of their prices, by 0.1% to 60%.
 	share, permille := rng.Float64()*float64(rng.IntN(2)), 1+rng.Int64N([]int64{30, 250, 600}[rng.IntN(3)])
-	// Some accounts have a second service with half the fuel rate, whose repeated fuel adds up to the first one's rate.
-	rates := []int64{s.fuelRate, s.fuelRate / 2}[:1+rng.IntN(2)]
 	for range 4 + rng.IntN(16) {
-		s.fuelRate = rates[rng.IntN(len(rates))]
 		if rng.Float64() < share {
 			s.ship(permille)
 		} else {
@@ -67,6 +68,10 @@ func newSpecimen(rng *rand.Rand, l layout, id, position int) *specimen {
 		}
 	}
 	s.shipWithoutLabels()
+	s.findEqualLevies()
+	for n, i := range s.invoices {
+		s.correct[n] = i.statement
+	}
 	for range 1 + rng.IntN(3) {
 		s.repeat(false)
 	}
@@ -88,11 +93,7 @@ func (s *specimen) newNumber() string {
 // bill adds an item with its tax to the nth invoice.
 func (s *specimen) bill(n int, tracking string, shipped day, charges ...charge) {
 	if s.taxRate > 0 && tracking != "" && charges[0].name != duty {
-		tax := prorate(max(sumCharges(charges), -sumCharges(charges)), s.taxRate, 100)
-		if sumCharges(charges) < 0 {
-			tax = -tax
-		}
-		charges = append(slices.Clone(charges), charge{vat, tax})
+		charges = append(slices.Clone(charges), charge{vat, taxOn(sumCharges(charges), s.taxRate)})
 	}
 	s.add(n, item{tracking, shipped, charges})
 }
@@ -119,10 +120,6 @@ func (s *specimen) quote() []charge {
 		if s.itemised && s.oneIn(4) {
 			charges = append(charges, c)
 		}
-	}
-	if len(charges) > 1 && s.oneIn(2) { // Repeated fuel or tax then looks like each half's own, at twice the rate.
-		half := []int64{10_000, 10_000 * (10_000 + s.fuelRate) / (10_000 - s.fuelRate)}[s.rng.IntN(2)]
-		charges[0].cents = prorate(sumCharges(charges[1:]), half, 10_000) + s.rng.Int64N(20)
 	}
 	return charges
 }
@@ -167,8 +164,12 @@ func (s *specimen) addLaterCharges(p purchase, numbers []string, price []charge)
 		}
 	}
 	weight := s.priced(charge{reweighed, 50 + s.rng.Int64N(6_00)})
-	if s.itemised && s.oneIn(3) { // Its fuel and tax would also fit a surcharge.
-		weight = s.priced(charge{reweighed, 2_80})
+	wayBack := func(name chargeName) []charge { // It costs as much as the way out.
+		charges := []charge{{name, price[0].cents}}
+		for _, c := range price[1:] {
+			charges = append(charges, charge{c.name.beside(name), c.cents})
+		}
+		return s.priced(charges...)
 	}
 	switch kind := s.rng.IntN(16); {
 	case kind < 3:
@@ -177,9 +178,17 @@ func (s *specimen) addLaterCharges(p purchase, numbers []string, price []charge)
 		correct(s.rng.IntN(2), s.priced(charge{readdressed, sumCharges(price)}))
 	case kind == 4 && s.taxed:
 		for _, number := range numbers {
-			s.bill(1, number, p.bought, charge{duty, 18_00})
+			s.bill(1, number, p.bought, charge{duty, 18_00}, charge{importService, 0}, charge{importFee, 2_50})
 			s.invoices[1].unquoted += 18_00
+			s.invoices[1].excess[p.tracking] += 2_50
 		}
+	case kind == 6 && !s.feed:
+		correct(s.rng.IntN(2), wayBack(undeliverable))
+	case kind == 7 && s.name == "ups":
+		correct(s.rng.IntN(2), append(wayBack(intercepted), charge{interceptFee, 25_00}))
+	case kind == 8 && !s.feed && s.carrier != "dhl": // DHL's name for this refund is not known.
+		correct(1, []charge{{lateRefund, -price[0].cents}})
+		s.rebilled = append(s.rebilled, numbers...)
 	case kind == 5 && s.carrier != easypost:
 		credit := slices.Clone(weight)
 		for i := range credit {
@@ -189,6 +198,29 @@ func (s *specimen) addLaterCharges(p purchase, numbers []string, price []charge)
 		correct(1+s.rng.IntN(2), credit)
 		correct(2, weight)
 		s.rebilled = append(s.rebilled, numbers...)
+	}
+}
+
+func isLevy(c charge) bool { return c.name.text == fuel.text || c.name == vat }
+
+// findEqualLevies fills equalLevies. The levies on a return or an intercept have their own direction, but the generator prints all of
+// UPS's tax in the section for shipments.
+func (s *specimen) findEqualLevies() {
+	seen := map[string]bool{}
+	for _, v := range s.invoices {
+		for _, i := range v.items {
+			isReturn := i.charges[0].name == undeliverable || i.charges[0].name == intercepted
+			for _, c := range only(i.charges, func(c charge) bool { return isLevy(c) && c.cents > 0 }) {
+				key := fmt.Sprint(i.tracking, c.name.text, c.cents, isReturn && (c.name != vat || s.name != "ups"))
+				if s.name == "ups" {
+					key += c.name.atUPS()
+				}
+				if seen[key] {
+					s.equalLevies.add(c.cents, v.date.String(), i.tracking)
+				}
+				seen[key] = true
+			}
+		}
 	}
 }
 
@@ -220,11 +252,12 @@ func (s *specimen) repeat(levy bool) {
 	}
 	again, to := candidates[s.rng.IntN(len(candidates))], from+s.rng.IntN(len(s.invoices)-from)
 	cents := sumCharges(again.charges) - again.amountOf(vat)
-	if levies := only(again.charges, func(c charge) bool { return c.name.text == fuel.text || c.name == vat }); levy && len(levies) > 0 {
+	if levies := only(again.charges, isLevy); levy && len(levies) > 0 {
 		again.charges, to = levies, from
 	}
 	if levy || s.oneIn(2) {
-		again.charges = []charge{again.charges[s.rng.IntN(len(again.charges))]}
+		charged := only(again.charges, func(c charge) bool { return c.cents > 0 })
+		again.charges = []charge{charged[s.rng.IntN(len(charged))]}
 		cents = again.charges[0].cents
 	}
 	s.add(to, again)

@@ -22,21 +22,20 @@ func TestDamagedInvoices(t *testing.T) {
 	for seed := *firstSeed; seed < *firstSeed+*seedCount; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			t.Parallel()
-			w, rng := install(t), rand.New(rand.NewPCG(seed, 0))
-			w.write("reconcile.yaml", "out: reports\nsources: [{folder: invoices}, {folder: feed, columns: feed.yaml}]\nsince: "+firstDay.String())
-			w.write("feed.yaml", feedMap)
+			rng := rand.New(rand.NewPCG(seed, 0))
 			var all []*specimen
 			var purchases []purchase
 			for _, l := range layouts {
 				for position := range *specimenCount {
 					s := newSpecimen(rng, l, len(all)+1, position)
 					all, purchases = append(all, s), append(purchases, s.purchases...)
-					s.deliverTo(w)
 				}
 			}
-			w.insertPurchases(purchases)
 			const asOf day = 330
-			w.nightly(asOf)
+			w := reconcileSpecimens(t, all, purchases, asOf, func(s *specimen, n int) *statement { return &s.invoices[n].statement })
+			undamaged := reconcileSpecimens(t, all, purchases, asOf, func(s *specimen, n int) *statement { return &s.correct[n] })
+			require.Empty(t, undamaged.claims(asOf), "claimed unasked on correct invoices")
+			owed := undamaged.rowsByInvoice(asOf, "invoices.csv")
 			findings, invoices := w.rowsByInvoice(asOf, "exceptions.csv"), w.rowsByInvoice(asOf, "invoices.csv")
 			wrong, largest := map[string]bool{}, map[string]int64{}
 			for _, s := range all {
@@ -49,6 +48,11 @@ func TestDamagedInvoices(t *testing.T) {
 					key, before := s.account+" "+i.date.String(), len(wrong)
 					require.Len(t, invoices[key], 1, s.describe())
 					s.checkApproved(t, i, invoices[key][0], findings[key], largest[s.account])
+					due := s.taxOnEqualLevies(i)
+					for _, r := range owed[key] {
+						due += r.cents("pay")
+					}
+					require.LessOrEqual(t, invoices[key][0].cents("pay"), due, "%s: a repeat raises the approved amount of %s", s.describe(), i.date)
 					for _, it := range only(i.items, func(it item) bool { return s.repeats[fmt.Sprint(i.date, " ", it.tracking)] > 0 }) {
 						wrong[fmt.Sprint(i.date, " ", it.tracking, " ", s.account)] = true
 					}
@@ -56,23 +60,36 @@ func TestDamagedInvoices(t *testing.T) {
 				}
 			}
 			for _, c := range w.claims(asOf) {
-				require.True(t, slices.ContainsFunc(all, func(s *specimen) bool { return s.repeats[c.key("invoice_date", "tracking_no")] > 0 }), "claimed unasked: %v", c)
+				isRepeat := func(s *specimen) bool {
+					return s.repeats[c.key("invoice_date", "tracking_no")] >= c.cents("amount_claimed")-c.cents("tax")
+				}
+				require.True(t, slices.ContainsFunc(all, isRepeat), "claimed unasked: %v", c)
 			}
 			t.Logf("%d repeats on %d of %d invoices", len(wrong), damaged, len(invoices))
 		})
 	}
 }
 
-func (s *specimen) deliverTo(w *waybill) {
-	folder := "invoices"
-	if s.carrier == "post" {
-		folder = "feed"
-	}
-	for _, i := range s.invoices {
-		if len(i.items) > 0 {
-			w.write(filepath.Join(folder, i.number+".csv"), s.print(&i.statement, s.account))
+// reconcileSpecimens runs one night over a version of each specimen's invoices.
+func reconcileSpecimens(t *testing.T, all []*specimen, purchases []purchase, asOf day, version func(s *specimen, n int) *statement) *waybill {
+	t.Helper()
+	w := install(t)
+	w.write("reconcile.yaml", "out: reports\nsources: [{folder: invoices}, {folder: feed, columns: feed.yaml}]\nsince: "+firstDay.String())
+	w.write("feed.yaml", feedMap)
+	for _, s := range all {
+		folder := "invoices"
+		if s.carrier == "post" {
+			folder = "feed"
+		}
+		for n := range s.invoices {
+			if i := version(s, n); len(i.items) > 0 {
+				w.write(filepath.Join(folder, i.number+".csv"), s.print(i, s.account))
+			}
 		}
 	}
+	w.insertPurchases(purchases)
+	w.nightly(asOf)
+	return w
 }
 
 // rowsByInvoice reads one file of all the night's reports, by account number and invoice date.
@@ -91,17 +108,38 @@ func (w *waybill) rowsByInvoice(asOf day, name string) map[string][]row {
 
 func (s *specimen) describe() string { return fmt.Sprintf("%s, specimen %d", s.name, s.id) }
 
+// taxOnEqualLevies bounds the tax that a repeat can release. The correct invoice withholds a share of a parcel's tax with a levy
+// that is equal by chance, although that tax is owed. A repeat for the same parcel changes the share.
+func (s *specimen) taxOnEqualLevies(i *specimenInvoice) (cents int64) {
+	for key, equal := range s.equalLevies {
+		if strings.HasPrefix(key, i.date.String()) && s.repeats[key] > 0 {
+			cents += taxOn(equal, s.taxRate)
+		}
+	}
+	return cents
+}
+
 // checkRepeats requires that exactly the repeated amounts are withheld as repeats, and that each names its first charge.
+// Fuel and tax that is equal by chance may be withheld too.
 func (s *specimen) checkRepeats(t *testing.T, findings map[string][]row) {
 	t.Helper()
 	found := amounts{}
 	for _, i := range s.invoices {
 		for _, f := range findings[s.account+" "+i.date.String()] {
+			if f["severity"] != "info" {
+				require.NotEqual(t, "credited_but_not_voided", f["why"], s.describe())
+				require.False(t, f["kind"] == "billed_no_label" && f["charge_text"] == weeklyFee.text, s.describe())
+			}
 			if f["kind"] == "billed_twice" || f["kind"] == "possible_duplicate_line" {
 				found.add(f.cents("difference"), f["invoice_date"], f["tracking_no"])
 				require.Equal(t, "error", f["severity"], s.describe())
 				require.Contains(t, f["advice"], "The first charge is", s.describe())
 			}
+		}
+	}
+	for key, cents := range s.equalLevies {
+		if more := found[key] - s.repeats[key]; more > 0 && more <= cents {
+			found[key] -= more
 		}
 	}
 	for difference := range strings.Lines(differences(s.repeats, found)) {
@@ -131,6 +169,8 @@ func (s *specimen) checkApproved(t *testing.T, i *specimenInvoice, reported row,
 				credited += max(o.excess[p.tracking], -o.excess[p.tracking])
 			}
 			parcels++
+		case s.equalLevies[fmt.Sprint(i.date, " ", p.tracking)] > 0: // The rest of its excess may be routine.
+			parcels, credited = parcels+1, credited+min(max(excess, 1), allowance(p.cost))
 		case excess > 0 && excess <= allowance(p.cost):
 			parcels, routine = parcels+1, routine+excess
 		}

@@ -1,6 +1,7 @@
 package books
 
 import (
+	"cmp"
 	"fmt"
 	"strings"
 	"time"
@@ -35,16 +36,23 @@ type charge struct {
 // chargeName is a charge's text, with UPS's category, detail, class and description codes.
 type chargeName struct{ text, upsCodes string }
 
+// The names and sections follow real bills, in the GitHub repositories Rajatbox/ADF_bill_ingestion, jfdelascarreras/logifacts and
+// spotcircuit/parcelaudit.
 var (
 	baseRate      = chargeName{"Ground Commercial", "SHP ISS FRT 003"}
 	fuel          = chargeName{"Fuel Surcharge", "SHP ISS FSC FSC"}
 	residential   = chargeName{"Residential Surcharge", "SHP ISS ACC RES"}
 	deliveryArea  = chargeName{"Delivery Area Surcharge", "SHP ISS ACC DAS"}
 	newSurcharge  = chargeName{"Network Surge Fee", "SHP ISS ACC NSF"}
-	reclassified  = chargeName{"Residential Surcharge", "ADJ RES ACC RES"}
+	reclassified  = chargeName{"Residential Surcharge", "ADJ RADJ ACC RES"}
 	reweighed     = chargeName{"Shipping Charge Correction Ground", "ADJ SCC FRT 003"}
 	readdressed   = chargeName{"Address Correction", "ADJ ADC ACC ADC"}
 	undeliverable = chargeName{"Ground Undeliverable Return", "RTN RTS FRT 003"}
+	intercepted   = chargeName{"Ground Return to Sender", "ADJ DIN FRT 003"}
+	interceptFee  = chargeName{"Return To Sender - Web Request", "ADJ DIN ACC ISW"}
+	lateRefund    = chargeName{"GSR Ground Commercial", "MIS GSR FRT 003"}
+	importService = chargeName{"Ground", "SHP IMP FRT 003"}
+	importFee     = chargeName{"International Processing Fee", "SHP IMP ACC FIP"}
 	weeklyFee     = chargeName{"Weekly Service Chg", "MIS SVCH MSC SVC"}
 
 	// FedEx prints these names, which Waybill's tables lack.
@@ -57,10 +65,31 @@ var (
 	recharge = chargeName{text: "recharge"}
 )
 
-// fuelOn names the fuel surcharge on another charge. UPS prints it in that charge's category.
-func fuelOn(name chargeName) chargeName {
-	codes := strings.Fields(name.upsCodes)
-	return chargeName{fuel.text, codes[0] + " " + codes[1] + " FSC FSC"}
+// beside returns the name in the UPS section of another charge.
+func (n chargeName) beside(other chargeName) chargeName {
+	return chargeName{n.text, strings.Join(append(strings.Fields(other.upsCodes)[:2], strings.Fields(n.upsCodes)[2:]...), " ")}
+}
+
+// atUPS returns the text that UPS prints. A correction's fuel has a name of its own, but that of a return or an intercept has not.
+func (n chargeName) atUPS() string {
+	return cmp.Or(map[chargeName]string{
+		fuel.beside(reweighed):    "Shipping Charge Correction Fuel Surcharge",
+		fuel.beside(readdressed):  "Address Correction Fuel Surcharge",
+		fuel.beside(reclassified): "Fuel Surcharge Adjustment",
+		reclassified:              "Residential Surcharge Adjustment",
+	}[n], n.text)
+}
+
+func (n chargeName) atFedEx() string {
+	return cmp.Or(map[chargeName]string{importService: "Transportation Charge", lateRefund: "Money Back Guarantee"}[n], n.text)
+}
+
+// numberAtFedEx returns what FedEx prints in the tracking column. An account fee has a short number, which may recur.
+func (s *statement) numberAtFedEx(i item) string {
+	if i.tracking == "" {
+		return fmt.Sprint([]int{1_000_000, 606_100_000}[s.date/14%2] + int(s.date/14))
+	}
+	return i.tracking
 }
 
 func sumCharges(charges []charge) (cents int64) {
@@ -96,7 +125,7 @@ func upsBillingData(s *statement) string {
 			for column, value := range map[int]string{
 				1: "2.1", 2: "0000" + upsAccount, 3: "0000" + upsAccount, 4: "US", 5: s.date.String(), 6: s.number,
 				10: "USD", 11: total, 12: i.day.String(), 21: i.tracking,
-				35: codes[0], 36: codes[1], 44: codes[2], 45: codes[3], 46: c.name.text, 51: "USD", 53: decimal(c.cents),
+				35: codes[0], 36: codes[1], 44: codes[2], 45: codes[3], 46: c.name.atUPS(), 51: "USD", 53: decimal(c.cents),
 			} {
 				fields[column-1] = value
 			}
@@ -116,11 +145,11 @@ func fedexBillingOnline(s *statement) string {
 	date := func(d day) string { return d.at(0, time.UTC).Format("20060102") }
 	total := decimal(s.total())
 	for _, i := range s.items {
-		fmt.Fprintf(&out, "%s,%s,%s,%s,%s,%s,%s,Ground,%s", fedexAccount, date(s.date), s.number, total, i.tracking,
+		fmt.Fprintf(&out, "%s,%s,%s,%s,%s,%s,%s,Ground,%s", fedexAccount, date(s.date), s.number, total, s.numberAtFedEx(i),
 			decimal(i.amountOf(baseRate)), decimal(sumCharges(i.charges)), date(i.day))
 		surcharges := only(i.charges, func(c charge) bool { return c.name != baseRate })
 		for _, c := range surcharges {
-			fmt.Fprintf(&out, ",%s,%s", c.name.text, decimal(c.cents))
+			fmt.Fprintf(&out, ",%s,%s", c.name.atFedEx(), decimal(c.cents))
 		}
 		fmt.Fprintln(&out, strings.Repeat(",,", pairs-len(surcharges)))
 	}

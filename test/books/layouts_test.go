@@ -41,10 +41,14 @@ var (
 var neutralKinds = map[string]string{
 	baseRate.text: "freight", fuel.text: "fuel", residential.text: "residential", deliveryArea.text: "area", reweighed.text: "weight",
 	readdressed.text: "address_correction", weeklyFee.text: "invoice_level", vat.text: "tax", duty.text: "duty",
+	undeliverable.text: "return", lateRefund.text: "service_credit", importService.text: "freight", importFee.text: "accessorial",
 }
 
 func upsSummary(s *statement, account string) string {
-	sections := map[chargeName]string{baseRate: "Outbound", reweighed: "Shipping Charge Corrections", weeklyFee: "Service Charges"}
+	sections := map[chargeName]string{
+		baseRate: "Outbound", reweighed: "Shipping Charge Corrections", weeklyFee: "Service Charges",
+		undeliverable: "UPS Returns/Undeliverable Returns", lateRefund: "Guaranteed Service Refunds",
+	}
 	rows := []string{"Account Number,Invoice Number,Invoice Date,Amount Due,Tracking Number,Pickup Date,Billed Charge,Invoice Section"}
 	for _, i := range s.items {
 		rows = append(rows, csvRow(account, s.number, s.date, decimal(s.total()), i.tracking, i.day, decimal(sumCharges(i.charges)), sections[i.charges[0].name]))
@@ -60,9 +64,9 @@ func fedexInternational(s *statement, account string) string {
 		"Air Waybill Total Amount" + strings.Repeat(",Air Waybill Charge Label,Air Waybill Charge Amount", maxCharges)}
 	names := map[chargeName]string{baseRate: "Transportation Charge", reweighed: "Weight Correction"}
 	for _, i := range s.items {
-		fields := []any{account, s.number, s.date, "USD", decimal(s.total()), i.tracking, i.day, decimal(sumCharges(i.charges))}
+		fields := []any{account, s.number, s.date, "USD", decimal(s.total()), s.numberAtFedEx(i), i.day, decimal(sumCharges(i.charges))}
 		for _, c := range i.charges {
-			fields = append(fields, cmp.Or(names[c.name], c.name.text), decimal(c.cents))
+			fields = append(fields, cmp.Or(names[c.name], c.name.atFedEx()), decimal(c.cents))
 		}
 		rows = append(rows, csvRow(fields...)+strings.Repeat(",,", maxCharges-len(i.charges)))
 	}
@@ -79,7 +83,7 @@ func dhlMyBill(s *statement, account string) string {
 		fields := []any{"S", s.number, s.date, account, "USD", decimal(sumCharges(i.charges)), i.tracking, i.day, decimal(i.amountOf(vat)), decimal(i.amountOf(baseRate))}
 		extras := only(i.charges, func(c charge) bool { return c.name != vat && c.name != baseRate })
 		for _, c := range extras {
-			fields = append(fields, c.name.text, decimal(c.cents))
+			fields = append(fields, cmp.Or(map[chargeName]string{undeliverable: "Return to Origin"}[c.name], c.name.text), decimal(c.cents))
 		}
 		rows = append(rows, csvRow(fields...)+strings.Repeat(",,", maxCharges-len(extras)))
 	}

@@ -97,7 +97,7 @@ carriers:
 	},
 	{
 		name:      "going live",
-		settings:  "since: 2026-03-01\n",
+		settings:  "since: 2015-03-01\n",
 		purchases: []purchase{bought(ups, upsAccount, ups1, 10_00)},
 		statements: []*statement{
 			{ups, "U0", february + 21, []item{
@@ -105,7 +105,7 @@ carriers:
 			}},
 			{ups, "U1", march + 7, []item{shipped(ups1, charge{baseRate, 10_00}), shipped(ups4, charge{baseRate, 15_00})}},
 		},
-		command:  []string{"payments", "opening", "--carrier", ups, "--through", "2026-02-28", "--why", "paid"},
+		command:  []string{"payments", "opening", "--carrier", ups, "--through", "2015-02-28", "--why", "paid"},
 		findings: []string{ups4 + " 15.00 USD"},
 		withheld: amounts{"U1": 15_00},
 		toPay:    amounts{"U0": 0, "U1": 25_00},
@@ -140,9 +140,9 @@ func TestOrdinaryInvoices(t *testing.T) {
 			require.ElementsMatch(t, c.findings, findings)
 			require.Empty(t, differences(c.toPay, w.invoiceColumn("to_pay")), "to pay")
 
-			w.reconcile("close", "2026-02", "--actor", "clerk")
-			w.reconcile("close", "2026-03", "--actor", "clerk")
-			journal, _ := w.reconcile("journal", "2026-03")
+			w.reconcile("close", "2015-02", "--actor", "clerk")
+			w.reconcile("close", "2015-03", "--actor", "clerk")
+			journal, _ := w.reconcile("journal", "2015-03")
 			require.Empty(t, differences(c.journal, sumBy(parseTable(t, journal, ','), "ledger_account")), journal)
 		})
 	}

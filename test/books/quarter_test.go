@@ -18,8 +18,10 @@ const (
 	reweighedShare    = 0.031
 	misaddressedShare = 0.004 // corrected or returned to the sender
 
-	residentialShare     = 0.4  // quoted as residential
-	upsLateShare         = 0.25 // of corrections, billed a week after the parcel
+	residentialShare     = 0.4   // quoted as residential
+	upsLateShare         = 0.25  // of corrections, billed a week after the parcel
+	upsRefundShare       = 0.002 // refunded for a late delivery
+	upsInterceptShare    = 0.001
 	fedexFuelDriftShare  = 0.03
 	fedexUnusedShare     = 0.005
 	fedexEconomyShare    = 0.45 // with unfamiliar charge names
@@ -104,6 +106,28 @@ func generateQuarter(seed uint64, labels int) *quarter {
 	return q
 }
 
+// addTax prints tax below each charge of UPS and FedEx.
+func (q *quarter) addTax(percent int64) {
+	for _, s := range only(q.statements, func(s *statement) bool { return s.carrier != easypost }) {
+		for n, i := range s.items {
+			s.items[n].charges = nil
+			for _, c := range i.charges {
+				s.items[n].charges = append(s.items[n].charges, c)
+				if tax := taxOn(c.cents, percent); tax != 0 {
+					s.items[n].charges = append(s.items[n].charges, charge{vat, tax})
+				}
+			}
+		}
+	}
+}
+
+func taxOn(cents, percent int64) int64 {
+	if cents < 0 {
+		return -prorate(-cents, percent, 100)
+	}
+	return prorate(cents, percent, 100)
+}
+
 func (q *quarter) chance(share float64) bool { return q.rng.Float64() < share }
 
 func (q *quarter) dayIn(from, to day) day { return from + day(q.rng.IntN(int(to-from)+1)) }
@@ -184,7 +208,7 @@ func (q *quarter) quote(b biller, on day) (purchase, []charge) {
 }
 
 func withFuel(rate int64, charges ...charge) []charge {
-	return append(slices.Clone(charges), charge{fuelOn(charges[0].name), prorate(sumCharges(charges), rate, 10_000)})
+	return append(slices.Clone(charges), charge{fuel.beside(charges[0].name), prorate(sumCharges(charges), rate, 10_000)})
 }
 
 // complete adds the quoted fuel surcharge, or EasyPost's fee.
@@ -245,6 +269,12 @@ func (q *quarter) billAsUPS(b biller, p purchase, charges []charge) {
 			on += 7
 		}
 		q.bill(b, on, item{p.tracking, p.bought, withFuel(fuelRate, c)})
+	}
+	switch {
+	case q.chance(upsRefundShare):
+		q.bill(b, p.bought+7, item{p.tracking, p.bought, []charge{{lateRefund, -charges[0].cents}}})
+	case q.chance(upsInterceptShare):
+		q.bill(b, p.bought+7, item{p.tracking, p.bought, append(withFuel(fuelRate, charge{intercepted, charges[0].cents}), charge{interceptFee, 25_00})})
 	}
 }
 

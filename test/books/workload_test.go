@@ -21,19 +21,22 @@ var quarterLabels = flag.Int("books.labels", 6000, "the number of labels in Test
 func TestWorkload(t *testing.T) {
 	t.Parallel()
 	for seed := *firstSeed; seed < *firstSeed+*seedCount; seed++ {
-		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
-			t.Parallel()
-			w := &workload{
-				quarter: generateQuarter(seed, *quarterLabels), waybill: installWithDefaults(t, "since: "+day(1).String()),
-				weeks: map[string][]effort{}, reported: map[string][]reconcile.Finding{}, causes: map[reconcile.Cause]int{},
-			}
-			for night := day(7); night <= quarterEnd; night += 7 {
-				w.playWeek(night)
-			}
-			w.checkAccuracy()
-			w.checkEffort()
-			w.checkFullRun()
-		})
+		for _, tax := range []int64{0, 20} {
+			t.Run(fmt.Sprintf("seed %d, tax %d", seed, tax), func(t *testing.T) {
+				t.Parallel()
+				w := &workload{
+					quarter: generateQuarter(seed, *quarterLabels), waybill: installWithDefaults(t, "since: "+day(1).String()),
+					weeks: map[string][]effort{}, reported: map[string][]reconcile.Finding{}, causes: map[reconcile.Cause]int{},
+				}
+				w.addTax(tax)
+				for night := day(7); night <= quarterEnd; night += 7 {
+					w.playWeek(night)
+				}
+				w.checkAccuracy()
+				w.checkEffort()
+				w.checkFullRun()
+			})
+		}
 	}
 }
 

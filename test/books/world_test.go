@@ -5,13 +5,14 @@ import (
 	"time"
 )
 
-// day counts days in the company's time zone. Day 1 is 1 January 2026, and 0 means never.
+// day counts days in the company's time zone. Day 1 is 1 January 2015, and 0 means never. The year is long past,
+// because Waybill keeps no result for a day that the machine's clock has not reached.
 type day int
 
 func (d day) String() string { return d.at(0, time.UTC).Format(time.DateOnly) }
 
 func (d day) at(hour int, zone *time.Location) time.Time {
-	return time.Date(2026, 1, int(d), hour, 30, 0, 0, zone)
+	return time.Date(2015, 1, int(d), hour, 30, 0, 0, zone)
 }
 
 // by reports whether the day is set, and is not after asOf.
@@ -22,7 +23,7 @@ type month struct {
 	end  day
 }
 
-var months = []month{{"2026-01", 31}, {"2026-02", 59}, {"2026-03", 90}}
+var months = []month{{"2015-01", 31}, {"2015-02", 59}, {"2015-03", 90}}
 
 // lastDay leaves time to close March.
 const lastDay day = 98

@@ -96,6 +96,9 @@ func TestReleases(t *testing.T) {
 			run("GoodsThatAreRefusedToday", testGoodsThatAreRefusedToday)
 			run("ReviewAfterUpgrade", testReviewAfterUpgrade)
 		}
+		if commit(released) == "eb30429c" {
+			run("FalseFindingsAreTakenBack", testFalseFindingsAreTakenBack)
+		}
 		// Only these releases misread a USPS transaction that covers several parcels.
 		if commit(released) == "e7ae5a9f" || commit(released) == "7c22a901" {
 			run("MisreadFileIsRequested", testMisreadFileIsRequested)

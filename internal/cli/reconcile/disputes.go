@@ -1,6 +1,7 @@
 package reconcile
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -15,14 +16,14 @@ import (
 type disputesCommand struct {
 	Database databaseFlags `embed:""`
 
-	Show showDisputesCommand `cmd:"" default:"withargs" help:"Show the amounts awaiting credit by age, recovered and written off (the default command)."`
+	Show showDisputesCommand `cmd:"" default:"withargs" help:"Show the amounts awaiting credit by age, recovered and written off, and the claims to withdraw (the default command)."`
 	Add  addDisputeCommand   `cmd:"" help:"Dispute an invoice line that the rules approve, which withholds it. It is safe to repeat."`
 	File disputeFileCommand  `cmd:"" help:"Print the dispute file of one account as CSV, and mark exactly its claims as disputed. It is safe to repeat."`
 }
 
 type showDisputesCommand struct{}
 
-// Run prints one line per carrier and currency.
+// Run prints one line per carrier and currency. The claims to withdraw go to standard error.
 func (c *showDisputesCommand) Run(p *command.Process, parent *disputesCommand, x *exit) error {
 	return x.with(p.Ctx, parent.Database.forReading().withBooks(p.Ctx, func(b finance.Books) error {
 		all, err := b.Disputes(p.Ctx)
@@ -34,7 +35,15 @@ func (c *showDisputesCommand) Run(p *command.Process, parent *disputesCommand, x
 			}
 			printRow(p.Stdout, row...)
 		}
-		return err
+		moot, mootErr := b.MootClaims(p.Ctx)
+		if len(moot) > 0 {
+			fmt.Fprintln(p.Stderr, "\nThese claims no longer apply. Withdraw those that you have sent:")
+			printRow(p.Stderr, "finding_id", "carrier", "account", "invoice_no", "tracking_no", "amount_claimed", "disputed")
+		}
+		for _, c := range moot {
+			printRow(p.Stderr, c.FindingID, c.Carrier, c.Account, c.InvoiceNo, c.TrackingNo, money(c.Cents, c.Currency), c.Disputed)
+		}
+		return cmp.Or(err, mootErr)
 	}))
 }
 

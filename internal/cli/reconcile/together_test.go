@@ -3,6 +3,7 @@ package reconcile
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -64,6 +65,10 @@ func TestWhichSmallDifferencesAreUnusual(t *testing.T) {
 	}{
 		{name: "2% of the quotes", same: slices.Concat(numbered("residential %d 2.00", 1, 3), numbered("weight %d 2.00", 21, 23))},
 		{name: "more than 2%", same: slices.Concat(numbered("residential %d 2.00", 1, 3), numbered("weight %d 2.01", 21, 23)), found: []string{"12.03"}},
+		{
+			name: "one price and four corrections", same: append(numbered("weight %d 2.50", 1, 4), "unknown 5 2.01"),
+			found: []string{"10.00", "2.01"},
+		},
 		{name: "four parcels with two causes", same: slices.Concat(numbered("residential %d 2.00", 1, 4), numbered("weight %d 2.50", 1, 4))},
 		{name: "half of the parcels", same: numbered("unknown %d 0.10", 1, 30)},
 		{name: "most parcels", same: numbered("unknown %d 0.10", 1, 31), found: []string{"3.10"}},
@@ -80,7 +85,7 @@ func TestWhichSmallDifferencesAreUnusual(t *testing.T) {
 				found = append(found, e["difference"])
 			}
 		}
-		require.Equal(t, tt.found, found, tt.name)
+		require.ElementsMatch(t, tt.found, found, tt.name)
 	}
 }
 
@@ -114,4 +119,23 @@ func TestFreightThatAnotherPartyPaysIsAChargeback(t *testing.T) {
 	b.run()
 	require.Equal(t, []string{"error chargeback SIM000001 8.40"}, b.exceptions())
 	require.Empty(t, b.table("accruals.csv"))
+}
+
+func TestAPriceRiseIsClaimedWithoutTheCorrections(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	for n := 1; n <= 30; n++ {
+		b.buy(label{n: n, cents: 1000})
+	}
+	config := b.nightlyConfig("")
+	b.bill("I1", "2026-03-09", slices.Concat(numbered("freight %d 10.40", 1, 30), numbered("weight %d 1.50", 1, 5))...)
+	b.nightly(config, 10)
+	require.Equal(t, []string{"I1 19.50 300.00"}, b.owed())
+	require.Contains(t, b.must("findings", "groups", "--cause=base_rate"), "1 finding, 12.00 USD")
+	require.Contains(t, b.must("findings", "groups", "--group=corrections"), "1 finding, 7.50 USD")
+	withCause := func(cause string) string { return strings.Fields(b.must("findings", "list", "--cause="+cause))[0] }
+	b.decide("dispute", withCause("base_rate"))
+	b.decide("ack", withCause("weight"))
+	require.Equal(t, exitClean, b.nightly(config, 11, "--full").status)
+	require.Equal(t, []string{"12.00"}, b.columns(b.must("disputes", "file", "--carrier=sim"), "amount_claimed"))
 }

@@ -28,10 +28,14 @@ func omitted(reason string) string {
 	return reason
 }
 
+// maxMootClaims bounds the list of claims to withdraw, which has no pages.
+const maxMootClaims = 200
+
 func (c *Console) showDisputes(r *request) error {
 	disputes, disputesErr := c.Books.Disputes(r.Context())
+	moot, mootErr := c.Books.MootClaims(r.Context())
 	billers, err := c.Books.View().Carriers(r.Context())
-	if err := cmp.Or(disputesErr, err); err != nil {
+	if err := cmp.Or(disputesErr, mootErr, err); err != nil {
 		return err
 	}
 	scope := r.disputeScope()
@@ -55,7 +59,7 @@ func (c *Console) showDisputes(r *request) error {
 	}
 	return c.render(r, "disputes", "Disputes", data{
 		"Disputes": disputes, "Billers": billers, "Carrier": scope.Carrier, "Files": files.Files, "Page": page,
-		"Omitted": files.Omitted, "OmittedBy": files.OmittedBy,
+		"Omitted": files.Omitted, "OmittedBy": files.OmittedBy, "Moot": moot[:min(len(moot), maxMootClaims)], "MootCount": len(moot),
 	})
 }
 

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	books "waybill/internal/finance"
+	"waybill/internal/records"
 	"waybill/reconcile"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/report"
@@ -44,14 +45,15 @@ func (c *Console) listFindings(r *request) error {
 }
 
 func (c *Console) showFinding(r *request) error {
-	finding, history, err := c.Books.View().Finding(r.Context(), r.PathValue("id"))
+	finding, _, err := c.Books.View().Finding(r.Context(), r.PathValue("id"))
 	if err != nil {
 		return err
 	}
+	history, historyErr := c.Records.FindingHistory(r.Context(), finding.ID)
 	allocations, allocationsErr := c.Books.View().Allocations(r.Context(), finding.ID)
 	parcels, parcelsErr := c.Books.LargestParcels(r.Context(), finding)
 	credits, err := c.creditsFor(r, finding)
-	if err := cmp.Or(allocationsErr, parcelsErr, err); err != nil {
+	if err := cmp.Or(historyErr, allocationsErr, parcelsErr, err); err != nil {
 		return err
 	}
 	return c.render(r, "finding", report.Title(finding.Kind), data{
@@ -71,12 +73,12 @@ type historyEntry struct {
 	Title string
 }
 
-func describeHistory(changes []store.Change) []historyEntry {
+func describeHistory(changes []records.FindingChange) []historyEntry {
 	entries := make([]historyEntry, len(changes))
 	for i, change := range changes {
-		e := historyEntry{change, words(change.State)}
-		if why, ok := strings.CutPrefix(e.Why, store.WriteOffPrefix); ok && e.State == reconcile.Acknowledged {
-			e.Title, e.Why = "Written off", why
+		e := historyEntry{change.Change, words(change.State)}
+		if change.WrittenOff {
+			e.Title = "Written off"
 		} else if e.Actor == evaluate.Actor {
 			e.Actor, e.Why = "Automatic, by reconciliation", capitalize(e.Why)+"."
 		}

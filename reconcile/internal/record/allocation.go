@@ -42,7 +42,7 @@ func Credit(ctx context.Context, tx pgx.Tx, id, actor, why string) error {
 	if err != nil {
 		return err
 	}
-	return Note(ctx, tx, id, reconcile.CreditedBack, actor, why)
+	return Note(ctx, tx, id, reconcile.CreditedBack, "credit", actor, why)
 }
 
 // Uncredit returns a finding that its credits no longer settle to its dispute, or opens it.
@@ -51,7 +51,7 @@ func Uncredit(ctx context.Context, tx pgx.Tx, f reconcile.Finding, actor, why st
 	if err != nil {
 		return err
 	}
-	return Note(ctx, tx, f.ID, Uncredited(f), actor, why)
+	return Note(ctx, tx, f.ID, Uncredited(f), "", actor, why)
 }
 
 // Uncredited returns the state of a stored finding after [Uncredit].

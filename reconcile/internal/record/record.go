@@ -148,22 +148,22 @@ func (d *date) ScanDate(v pgtype.Date) error {
 
 // Change gives a finding a new state, which covers its current amount, and appends to its history.
 func Change(ctx context.Context, tx pgx.Tx, f reconcile.Finding, to reconcile.State, actor, why string) error {
-	return ChangeAll(ctx, tx, []string{f.ID}, []int64{f.Stake().Amount()}, to, false, actor, why)
+	return ChangeAll(ctx, tx, []string{f.ID}, []int64{f.Stake().Amount()}, to, "", actor, why)
 }
 
-// ChangeAll is [Change] for many findings and the amounts of their stakes. A write-off takes effect on the latest day
-// that has been reconciled, so that the accruals of earlier days stay as they were.
-func ChangeAll(ctx context.Context, tx pgx.Tx, ids []string, cents []int64, to reconcile.State, writeOff bool, actor, why string) error {
+// ChangeAll is [Change] for many findings and the amounts of their stakes. action is empty unless a person has decided.
+// A write-off takes effect on the latest day that has been reconciled, so that the accruals of earlier days stay as they were.
+func ChangeAll(ctx context.Context, tx pgx.Tx, ids []string, cents []int64, to reconcile.State, action, actor, why string) error {
 	_, err := tx.Exec(ctx, `
 		WITH reconciled AS MATERIALIZED (SELECT carrier, max(as_of) AS as_of FROM reconcile_runs GROUP BY 1), changed AS (
 			UPDATE findings f
 			SET state = $3, decided_cents = d.cents, cleared_on = NULL, cleared_from = NULL, dormant = false,
 				disputed_on = CASE $3 WHEN 'disputed' THEN coalesce(disputed_on, (now() AT TIME ZONE 'UTC')::date) END,
-				written_off_on = CASE WHEN $4 THEN greatest(last_seen, (SELECT as_of FROM reconciled WHERE carrier = f.carrier)) END
+				written_off_on = CASE WHEN $4::text = 'write_off' THEN greatest(last_seen, (SELECT as_of FROM reconciled WHERE carrier = f.carrier)) END
 			FROM unnest($1::text[], $2::bigint[]) AS d (id, cents)
 			WHERE finding_id = d.id
 		)
-		INSERT INTO finding_changes (finding_id, state, actor, why) SELECT unnest($1::text[]), $3, $5, $6`, ids, cents, to, writeOff, actor, why)
+		INSERT INTO finding_changes (finding_id, state, action, actor, why) SELECT unnest($1::text[]), $3, $4, $5, $6`, ids, cents, to, action, actor, why)
 	return err
 }
 
@@ -172,18 +172,18 @@ func Suspend(ctx context.Context, tx pgx.Tx, s Stored, actor, why string) error 
 	_, err := tx.Exec(ctx, `
 		UPDATE findings SET state = 'open', cleared_on = NULL, cleared_from = $2, decided_cents = $3 WHERE finding_id = $1`,
 		s.ID, s.Decision, s.Covered.Amount())
-	return cmp.Or(err, Note(ctx, tx, s.ID, reconcile.Open, actor, why))
+	return cmp.Or(err, Note(ctx, tx, s.ID, reconcile.Open, "", actor, why))
 }
 
 // Resume gives a finding its suspended decision again.
 func Resume(ctx context.Context, tx pgx.Tx, s Stored, actor, why string) error {
 	_, err := tx.Exec(ctx, `UPDATE findings SET state = $2, cleared_from = NULL WHERE finding_id = $1`, s.ID, s.Decision)
-	return cmp.Or(err, Note(ctx, tx, s.ID, s.Decision, actor, why))
+	return cmp.Or(err, Note(ctx, tx, s.ID, s.Decision, "", actor, why))
 }
 
-// Note appends to a finding's history.
-func Note(ctx context.Context, tx pgx.Tx, id string, state reconcile.State, actor, why string) error {
-	_, err := tx.Exec(ctx, `INSERT INTO finding_changes (finding_id, state, actor, why) VALUES ($1, $2, $3, $4)`, id, state, actor, why)
+// Note appends to a finding's history. action is empty unless the entry is a person's decision.
+func Note(ctx context.Context, tx pgx.Tx, id string, state reconcile.State, action, actor, why string) error {
+	_, err := tx.Exec(ctx, `INSERT INTO finding_changes (finding_id, state, action, actor, why) VALUES ($1, $2, $3, $4, $5)`, id, state, action, actor, why)
 	return err
 }
 
