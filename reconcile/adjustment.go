@@ -62,7 +62,7 @@ func (a *audit) postCorrections(l *Label, lines []*Charge, withPrice bool) {
 	if withPrice {
 		kind = Adjustment
 	}
-	if rest := without(lines, a.formerRepeats...); len(rest) > 0 && len(rest) < len(lines) &&
+	if rest := without(lines, a.formerRepeats...); len(rest) < len(lines) && sum(rest).Cents > 0 &&
 		a.Stored[aboutLines(kind, Info, CorrectedLater, rest).ID] == sum(rest).Cents {
 		a.postCorrections(l, rest, withPrice) // A person has decided exactly these lines.
 		lines = without(lines, rest...)

@@ -2,6 +2,7 @@ package reconcile
 
 import (
 	"cmp"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -53,9 +54,14 @@ const (
 	HigherPrices ReviewGroup = "higher_prices"
 )
 
+// correctionName matches the surcharges that a carrier calls corrections, such as "Shipping Charge Correction Additional Handling".
+var correctionName = regexp.MustCompile(`(?i)\b(correction|adjustment)\b`)
+
 // ReviewGroup returns the group of the cause.
 func (c Cause) ReviewGroup() ReviewGroup {
-	switch _, named := c.Surcharge(); {
+	switch name, named := c.Surcharge(); {
+	case named && correctionName.MatchString(name):
+		return Corrections
 	case named, c == CauseRate, c == CauseFuel:
 		return HigherPrices
 	case slices.Contains([]Cause{CauseResidential, CauseArea, CauseWeight, CauseAddress, CauseReturn, CauseCorrection}, c):

@@ -90,7 +90,10 @@ func (s *subject) sameDirection(a, b *Charge) bool {
 // inPrintedOrder sorts lines by row. Within a row, freight comes first, then the way back, and levies come last.
 func inPrintedOrder(lines []*Charge) []*Charge {
 	return slices.SortedStableFunc(slices.Values(lines), func(x, y *Charge) int {
-		return cmp.Or(cmp.Compare(x.Source.Row, y.Source.Row), trueFirst(isFreight(x), isFreight(y)),
+		if x.Source.Row != y.Source.Row {
+			return cmp.Compare(x.Source.Row, y.Source.Row)
+		}
+		return cmp.Or(trueFirst(isFreight(x), isFreight(y)),
 			trueFirst(statedDirection(x) == wayBack, statedDirection(y) == wayBack), trueFirst(!isLevy(x), !isLevy(y)))
 	})
 }

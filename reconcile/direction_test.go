@@ -63,6 +63,7 @@ func TestAFreightRowOfZeroBillsNoFreight(t *testing.T) {
 		"ground 12 | service 0, duty 9, forwarding 2.50":                              "23.50 0.00",
 		"ground 12 | service 0, forwarding 15":                                        "12.00 15.00; late_adjustment I2 15.00",
 		"service 0, duty 9, forwarding 15 | ground 12.40":                             "21.40 15.00; late_adjustment I1 15.00",
+		"service 0, area 3 | service 0, forwarding 15":                                "3.00 15.00; late_adjustment I2 15.00",
 		"ground 4 | service 0, duty 9, forwarding 8":                                  "21.00 0.00", // The quote includes the surcharge.
 		"ground 10, area 2 | service 0, area 2":                                       "12.00 2.00; possible_duplicate_line I2 2.00",
 		"ground 12 | service 0, duty 9, forwarding 2.50 | service 0, forwarding 2.50": "23.50 2.50; possible_duplicate_line I3 2.50",

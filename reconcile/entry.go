@@ -77,7 +77,7 @@ func entriesOf(charges []*Charge) []*entry {
 		}
 		entries = append(entries, e)
 	}
-	for _, e := range filter(entries, func(e *entry) bool { return e.hasFreight() && !slices.ContainsFunc(e.price(), isPaidFreight) }) {
+	for _, e := range filter(entries, func(e *entry) bool { return e.hasFreight() && !e.hasPaidFreight() }) {
 		paidElsewhere := slices.ContainsFunc(charges, func(c *Charge) bool {
 			return isPaidFreight(c) && !c.Correction && bare(c.number()) == bare(e.price()[0].number())
 		})
@@ -95,6 +95,8 @@ func (e *entry) all() []*Charge { return slices.Concat(e.lines[:]...) }
 func (e *entry) hasFreight() bool {
 	return !e.namesService && slices.ContainsFunc(e.price(), isFreight)
 }
+
+func (e *entry) hasPaidFreight() bool { return slices.ContainsFunc(e.price(), isPaidFreight) }
 
 // billsFreight reports whether the entry charges for carriage. A label needs exactly one such entry.
 func (e *entry) billsFreight() bool { return e.hasFreight() && sum(e.price()).Cents >= 0 }

@@ -41,7 +41,7 @@ const maxUnknownLines = 1000
 // findRepeats is the only search for repeated charges. It precedes every allowance and limit.
 //
 // A charge is a repeat if the same parcel, in the same direction, has an earlier charge of that name and amount that was not
-// credited. Freight and customs are due once for each direction, so a second such charge is a repeat at any amount above zero.
+// credited. Freight and each customs charge are due once in each direction, so a second one is a repeat at any amount above zero.
 func (r Rules) findRepeats(m *matching) (repeats []*repeat) {
 	if m.whole != nil {
 		repeats = r.repeatsOfParcel(m, m.whole, slices.Concat(m.byLabel...))

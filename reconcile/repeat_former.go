@@ -2,8 +2,7 @@ package reconcile
 
 import (
 	"maps"
-
-	"waybill/reconcile/invoice"
+	"slices"
 )
 
 // keepDecisions protects the decisions about lines that release 0.6.0 took for repeats. A repeat that a person has approved, or
@@ -33,10 +32,11 @@ func (s *subject) formerRepeats() []*repeat {
 	former := *s
 	former.directions, former.repeats, former.repeatOf = nil, nil, maps.Clone(s.repeatOf)
 	for _, e := range s.entries {
-		if price := filter(e.price(), s.counts); e.namesService && len(s.prices) > 0 && sum(price).Cents > 0 {
+		price, isPrice := filter(e.price(), s.counts), slices.ContainsFunc(s.prices, func(p *entry) bool { return p.key == e.key })
+		if len(s.prices) > 0 && !isPrice && slices.ContainsFunc(price, isFreight) && !e.hasPaidFreight() && sum(price).Cents > 0 {
 			former.add(BilledTwice, largest(s.prices[0].price()), price...)
 		}
 	}
-	former.findEqualCharges(func(c *Charge) bool { return s.directions[c] == wayBack && c.Kind != invoice.Tax })
+	former.findEqualCharges(func(c *Charge) bool { return s.directions[c] == wayBack && !isTax(c) })
 	return former.repeats
 }

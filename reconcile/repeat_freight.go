@@ -15,7 +15,7 @@ func (s *subject) findFreightOnOtherInvoices(entries []*entry) {
 	}
 	s.prices = append(s.prices, first)
 	original := largest(first.price())
-	for _, e := range filter(entries, func(e *entry) bool { return e != first && e.billsAgain() }) {
+	for _, e := range filter(entries, func(e *entry) bool { return e != first && e.billsAgain() && e.hasPaidFreight() }) {
 		again, price := sum(e.price()).Cents, sum(first.price()).Cents
 		isWhole := e.key.Currency != first.key.Currency || 2*again >= price || s.decided(billedTwiceID(e))
 		kind := PossibleDuplicateLine

@@ -67,7 +67,7 @@ func (r Rules) JudgeTogether(v *Version, volume Sum, routine []RoutineTotal) (Ve
 	}
 	// Prices and corrections reach a limit together, but are separate findings, so that a dispute of one does not claim the other.
 	why, totals := r.unusual(v.InvoiceKey, volume, rest, parcels[CauseSeveral])
-	corrections, prices := filter(totals, isCorrection), filter(totals, func(t RoutineTotal) bool { return !isCorrection(t) })
+	corrections, prices := r.divide(v.InvoiceKey, totals)
 	switch {
 	case r.isStoredTogether(v.InvoiceKey, CauseSeveral):
 		question(CauseSeveral, LargeShareOfInvoice, rest)
@@ -102,6 +102,26 @@ func (r Rules) unusual(k InvoiceKey, volume Sum, routine []RoutineTotal, parcels
 }
 
 func isCorrection(t RoutineTotal) bool { return t.Cause.ReviewGroup() == Corrections }
+
+// divide separates corrections from prices. Release 0.6.0 counted every named surcharge as a price, and a decision about that
+// division keeps it.
+func (r Rules) divide(k InvoiceKey, totals []RoutineTotal) (corrections, prices []RoutineTotal) {
+	split := func(counts func(RoutineTotal) bool) {
+		corrections, prices = filter(totals, counts), slices.DeleteFunc(slices.Clone(totals), counts)
+	}
+	isDecided := func(name Cause, part []RoutineTotal) bool {
+		all := addRoutine(part, 0)
+		return r.decided(togetherID(k, name)) && r.Stored[togetherID(k, name)] == all.Cents-all.Credited
+	}
+	split(func(t RoutineTotal) bool {
+		_, named := t.Cause.Surcharge()
+		return isCorrection(t) && !named
+	})
+	if !isDecided(allCorrections, corrections) && !isDecided(allPrices, prices) {
+		split(isCorrection)
+	}
+	return corrections, prices
+}
 
 // isOrdinaryShare reports whether an ordinary week has corrections on so many parcels, which is up to 25%. One shipper's published
 // counts for 187,817 UPS parcels in 2014 have corrections on about 16% of them.
@@ -142,7 +162,7 @@ func (r Rules) hasToleranceFor(cause Cause) bool {
 	if cause == CauseCorrection {
 		kinds = append(kinds, invoice.Adjustment)
 	}
-	if cause.ReviewGroup() == HigherPrices {
+	if _, named := cause.Surcharge(); named || cause.ReviewGroup() == HigherPrices {
 		kinds = append(kinds, Price)
 	}
 	return slices.ContainsFunc(kinds, func(k invoice.Kind) bool { return r.Tolerances[k].Over != Allowance{} })

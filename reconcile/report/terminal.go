@@ -256,7 +256,7 @@ func (r *Report) Headlines(limit int) []string {
 	}
 	if r.mootClaims > 0 {
 		lines = append(lines, "Withdraw "+count(r.mootClaims, "claim")+", if sent, that Waybill no longer makes. "+
-			"For the list, run `waybill reconcile disputes`, or open Disputes in the console.")
+			"For the list, run `waybill reconcile disputes to-withdraw`, or open Disputes in the console.")
 	}
 	return lines
 }

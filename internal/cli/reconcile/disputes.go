@@ -1,7 +1,6 @@
 package reconcile
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -16,14 +15,16 @@ import (
 type disputesCommand struct {
 	Database databaseFlags `embed:""`
 
-	Show showDisputesCommand `cmd:"" default:"withargs" help:"Show the amounts awaiting credit by age, recovered and written off, and the claims to withdraw (the default command)."`
+	Show showDisputesCommand `cmd:"" default:"withargs" help:"Show the amounts awaiting credit by age, recovered and written off (the default command)."`
 	Add  addDisputeCommand   `cmd:"" help:"Dispute an invoice line that the rules approve, which withholds it. It is safe to repeat."`
 	File disputeFileCommand  `cmd:"" help:"Print the dispute file of one account as CSV, and mark exactly its claims as disputed. It is safe to repeat."`
+
+	ToWithdraw mootClaimsCommand `cmd:"" help:"List the claims that have ended without a credit in the last 90 days. Withdraw those that you have sent."`
 }
 
 type showDisputesCommand struct{}
 
-// Run prints one line per carrier and currency. The claims to withdraw go to standard error.
+// Run prints one line per carrier and currency.
 func (c *showDisputesCommand) Run(p *command.Process, parent *disputesCommand, x *exit) error {
 	return x.with(p.Ctx, parent.Database.forReading().withBooks(p.Ctx, func(b finance.Books) error {
 		all, err := b.Disputes(p.Ctx)
@@ -35,15 +36,21 @@ func (c *showDisputesCommand) Run(p *command.Process, parent *disputesCommand, x
 			}
 			printRow(p.Stdout, row...)
 		}
-		moot, mootErr := b.MootClaims(p.Ctx)
-		if len(moot) > 0 {
-			fmt.Fprintln(p.Stderr, "\nThese claims no longer apply. Withdraw those that you have sent:")
-			printRow(p.Stderr, "finding_id", "carrier", "account", "invoice_no", "tracking_no", "amount_claimed", "disputed")
+		return err
+	}))
+}
+
+type mootClaimsCommand struct{}
+
+// Run prints one line per claim.
+func (c *mootClaimsCommand) Run(p *command.Process, parent *disputesCommand, x *exit) error {
+	return x.with(p.Ctx, parent.Database.forReading().withBooks(p.Ctx, func(b finance.Books) error {
+		claims, err := b.MootClaims(p.Ctx)
+		printRow(p.Stderr, "finding_id", "carrier", "account", "invoice_no", "tracking_no", "amount_claimed", "disputed")
+		for _, m := range claims {
+			printRow(p.Stdout, m.FindingID, m.Carrier, m.Account, m.InvoiceNo, m.TrackingNo, money(m.Cents, m.Currency), m.Disputed)
 		}
-		for _, c := range moot {
-			printRow(p.Stderr, c.FindingID, c.Carrier, c.Account, c.InvoiceNo, c.TrackingNo, money(c.Cents, c.Currency), c.Disputed)
-		}
-		return cmp.Or(err, mootErr)
+		return err
 	}))
 }
 

@@ -15,7 +15,7 @@ func TestAClaimThatEndsWithoutACreditMustBeWithdrawn(t *testing.T) {
 	moot, credited, undecided := b.findingID(tracking(1)), b.findingID(tracking(2)), b.findingID(tracking(3))
 	b.decide("dispute", moot)
 	b.decide("dispute", credited)
-	require.NotContains(t, b.command("disputes").stderr, "Withdraw")
+	require.Empty(t, b.must("disputes", "to-withdraw"))
 
 	b.buy(label{n: 1})
 	b.buy(label{n: 3})
@@ -24,7 +24,7 @@ func TestAClaimThatEndsWithoutACreditMustBeWithdrawn(t *testing.T) {
 	require.Equal(t, exitClean, night.status)
 	require.Contains(t, night.stdout, "Withdraw 1 claim,")
 	require.Contains(t, b.must("findings", "show", moot), "withdraw its claim")
-	listed := b.command("disputes").stderr
+	listed := b.must("disputes", "to-withdraw")
 	require.Regexp(t, moot+`.*I1.*8\.40 USD`, listed)
 	require.NotContains(t, listed, credited)
 	require.NotContains(t, listed, undecided)

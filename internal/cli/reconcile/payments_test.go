@@ -25,7 +25,7 @@ func TestRefundOnAWithdrawnInvoice(t *testing.T) {
 	b := setup(t)
 	b.bill("I1", "2026-03-09", "invoice_level - 100.00")
 	b.run()
-	b.must("payments", "record", "I1", "--amount=100", "--reference=paid", "--date=2026-08-01")
+	b.must("payments", "record", "I1", "--amount=100", "--reference=paid", "--date=2026-04-01")
 	b.must("files", "withdraw", "I1.csv", "--why=not ours")
 	require.Equal(t, []string{"I1 0.00 -100.00"}, b.owed())
 	for _, says := range []string{"is recorded", "was already recorded"} {
