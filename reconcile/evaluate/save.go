@@ -56,14 +56,10 @@ const clearQuery = `
 				WHERE f.kind = 'never_billed' AND l.label_id = ` + labelOfFinding + ` AND l.bought_at < @begin
 					AND NOT EXISTS (SELECT FROM staged_numbers n WHERE n.key = ` + labelKey + `)
 			)
-		RETURNING finding_id, credited_cents, ` + caveat.MootClaim + ` AS moot
+		RETURNING finding_id, credited_cents
 	)
 	INSERT INTO finding_changes (finding_id, state, actor, why)
-	SELECT finding_id, 'cleared', @actor, CASE
-		WHEN credited_cents > 0 THEN 'credited by the carrier'
-		WHEN moot THEN 'no longer found, so withdraw its claim if you have sent it'
-		ELSE 'no longer found'
-	END FROM cleared`
+	SELECT finding_id, 'cleared', @actor, CASE WHEN credited_cents > 0 THEN 'credited by the carrier' ELSE 'no longer found' END FROM cleared`
 
 // saveFindings updates what was found and clears what was not.
 func (e *evaluation) saveFindings(ctx context.Context) error {

@@ -86,8 +86,7 @@ func testFalseFindingsAreTakenBack(t *testing.T, released string) {
 		"T1 late_adjustment new 1500", "T2 billed_twice acknowledged 1500", "T3 late_adjustment acknowledged 1000",
 		"T4 late_adjustment acknowledged 3500", "T5 late_adjustment acknowledged 3500", "T5 possible_duplicate_line acknowledged 200",
 	}, findings())
-	require.Equal(t, []string{"T1", "T3"}, b.query(`
-		SELECT tracking_no FROM findings JOIN finding_changes c USING (finding_id) WHERE c.why LIKE '%withdraw its claim%' ORDER BY 1`))
+	require.Regexp(t, `U2\tT1\t15.00 USD\ttrue\n.*U2\tT3\t11.00 USD\ttrue`, b.finance("disputes to-withdraw"))
 	require.Contains(t, b.finance("findings show "+writeOff), "written off: checked")
 
 	decide("ack", `state = 'new'`, 1)

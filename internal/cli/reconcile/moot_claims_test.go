@@ -23,7 +23,6 @@ func TestAClaimThatEndsWithoutACreditMustBeWithdrawn(t *testing.T) {
 	night := b.nightly(config, 11, "--full")
 	require.Equal(t, exitClean, night.status)
 	require.Contains(t, night.stdout, "Withdraw 1 claim,")
-	require.Contains(t, b.must("findings", "show", moot), "withdraw its claim")
 	listed := b.must("disputes", "to-withdraw")
 	require.Regexp(t, moot+`.*I1.*8\.40 USD`, listed)
 	require.NotContains(t, listed, credited)
