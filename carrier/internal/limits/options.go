@@ -12,8 +12,11 @@ const (
 	// MaxReference is the length of a printed reference at USPS and FedEx Ground.
 	MaxReference = 30
 
-	// MaxUPSReference is the length at UPS, and MaxAnyReference the greatest at any seller.
-	MaxUPSReference, MaxAnyReference = 35, 60
+	// MaxUPSReference is the length at UPS.
+	MaxUPSReference = 35
+
+	// MaxAnyReference is the greatest length at any seller.
+	MaxAnyReference = 60
 
 	maxValueCents = 1_000_000_000
 )
