@@ -38,7 +38,7 @@ func isReturnFreight(c *Charge) bool {
 	return class == "FRT" && c.inReturnSection()
 }
 
-var wayBackName = regexp.MustCompile(`(?i)undeliverable|return to s|intercept`)
+var wayBackName = regexp.MustCompile(`(?i)undeliverable|return to s|intercept|reroute`)
 
 // statedDirection returns the direction that a line shows by its section, kind or name. Surcharges and tax usually show none.
 func statedDirection(c *Charge) direction {
@@ -51,6 +51,14 @@ func statedDirection(c *Charge) direction {
 		return wayOut
 	}
 	return 0
+}
+
+// mayBeWayBack reports whether the row of an entry's freight names a return or an intercept. A format without sections shows
+// the direction in no other way.
+func mayBeWayBack(e *entry) bool {
+	return slices.ContainsFunc(e.all(), func(c *Charge) bool {
+		return wayBackName.MatchString(c.Text) && slices.ContainsFunc(e.price(), func(o *Charge) bool { return isPaidFreight(o) && o.Source == c.Source })
+	})
 }
 
 // directionsOf returns the direction of each line. A line that states none takes that of its row, or of the rows above it for

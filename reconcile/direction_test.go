@@ -137,3 +137,20 @@ func TestDecisionsAboutFormerRepeatsStay(t *testing.T) {
 	r.Approvals = map[string]reconcile.Stake{repeat.ID: repeat.Stake()}
 	require.Equal(t, repeat.ID, judgeUPS(t, r, "ground 12 | service 0, forwarding 15").Findings[0].ID, "acknowledged")
 }
+
+func TestFreightThatMayBeOwedIsNotClaimedUnasked(t *testing.T) {
+	t.Parallel()
+	const refunded = "freight 10, fuel 2 | service_credit -10 | freight 10"
+	require.Contains(t, outcome(judgeParcel(t, tolerating(nil), 12_00, refunded)), "possible_duplicate_line I3 10.00")
+
+	// FedEx prints all charges of a parcel in one row, and has no sections.
+	for name, want := range map[string]string{
+		"Return To Sender": "possible_duplicate_line", "Delivery Intercept": "possible_duplicate_line", "Reroute": "possible_duplicate_line",
+		"Adult Signature": "billed_twice",
+	} {
+		charges := statement(t, "freight 12 | freight 12, accessorial 5")
+		charges[2].Text, charges[2].Source = name, charges[1].Source
+		priced := label(func(l *reconcile.Label) { l.Cost = usd(12_00) })
+		require.Contains(t, outcome(tolerating(nil).Judge(reconcile.Group{Labels: []reconcile.Label{priced}, Charges: charges})), want+" I2", name)
+	}
+}

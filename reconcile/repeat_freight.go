@@ -22,7 +22,7 @@ func (s *subject) findFreightOnOtherInvoices(entries []*entry) {
 		switch {
 		case (!s.labelled || s.label.free()) && e.date < first.date, !s.labelled && int(e.date-first.date) > s.LateBy():
 			continue // It was credited before the rebill, or the carrier has reused the number.
-		case isWhole && s.labelled && (!refundedBefore(e, price, entries) || s.decided(billedTwiceID(e))):
+		case isWhole && s.labelled && (!refundedBefore(e, entries) && !mayBeWayBack(e) || s.decided(billedTwiceID(e))):
 			kind = BilledTwice
 		case !isWhole && (s.label.Pieces == "" && price+again <= s.label.Cost.Cents || s.mayBeSurcharge(largest(e.price()), original)):
 			continue
@@ -31,12 +31,10 @@ func (s *subject) findFreightOnOtherInvoices(entries []*entry) {
 	}
 }
 
-// refundedBefore reports whether a service credit has refunded a price by the day of an entry. Only a person can tell whether
-// the carrier may take that back.
-func refundedBefore(e *entry, price int64, entries []*entry) bool {
-	return slices.ContainsFunc(entries, func(o *entry) bool {
-		return o.date <= e.date && price > 0 && sum(o.lines[classServiceCredit]).Cents == -price
-	})
+// refundedBefore reports whether a service credit has refunded any of the price by the day of an entry. Only a person can tell
+// whether the carrier may take that back.
+func refundedBefore(e *entry, entries []*entry) bool {
+	return slices.ContainsFunc(entries, func(o *entry) bool { return o.date <= e.date && sum(o.lines[classServiceCredit]).Cents < 0 })
 }
 
 func billedTwiceID(e *entry) string {

@@ -135,13 +135,13 @@ func (e *edges) label(number string, cents int64) (intent, row []any) {
 		state, voided = "voided", new(at.AddDate(0, 0, int(e.some(e.rarely(), 1, 20))))
 	}
 	return []any{
-			intentID, "fulfilment", reference(n), make([]byte, 32), "r", n, 1, 1, "sim", reference(n), "{}", "purchased",
-			nil, labelID, at, at,
-		}, []any{
-			labelID, intentID, "fulfilment", n, 1, 1, "sim", e.text(e.rarely(), "SIM-1", "0SIM-1", "SIM-2"), "ground",
-			number, cents, e.text(e.rarely(), "USD", "EUR"), "pdf", reference(n), "carrier", reference(n),
-			fmt.Sprint("C", n), "call", at, state, voided,
-		}
+		intentID, "fulfilment", reference(n), make([]byte, 32), "r", n, 1, 1, "sim", reference(n), "{}", "purchased",
+		nil, labelID, at, at,
+	}, []any{
+		labelID, intentID, "fulfilment", n, 1, 1, "sim", e.text(e.rarely(), "SIM-1", "0SIM-1", "SIM-2"), "ground",
+		number, cents, e.text(e.rarely(), "USD", "EUR"), "pdf", reference(n), "carrier", reference(n),
+		fmt.Sprint("C", n), "call", at, state, voided,
+	}
 }
 
 // parts bills a price in parts, with a discount that may look like a credit, a part that may be a correction

@@ -78,7 +78,7 @@ func testFalseFindingsAreTakenBack(t *testing.T, released string) {
 	require.NoError(t, os.Remove(filepath.Join(b.folder, "U3.csv")))
 
 	b.switchTo(current)
-	require.Contains(t, b.nightOf("2026-04-01", 1), "Withdraw 2 claims")
+	require.Contains(t, b.nightOf("2026-04-01", 1), "no longer makes 2 claims")
 	findings := func() []string {
 		return b.query(`SELECT concat_ws(' ', tracking_no, kind, state, hold_cents) FROM findings WHERE state <> 'cleared' ORDER BY 1`)
 	}

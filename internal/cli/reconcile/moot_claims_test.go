@@ -22,10 +22,10 @@ func TestAClaimThatEndsWithoutACreditMustBeWithdrawn(t *testing.T) {
 	b.bill("C1", "2026-03-11", "freight 2 -8.40")
 	night := b.nightly(config, 11, "--full")
 	require.Equal(t, exitClean, night.status)
-	require.Contains(t, night.stdout, "Withdraw 1 claim,")
+	require.Contains(t, night.stdout, "no longer makes 1 claim.")
 	listed := b.must("disputes", "to-withdraw")
 	require.Regexp(t, moot+`.*I1.*8\.40 USD`, listed)
 	require.NotContains(t, listed, credited)
 	require.NotContains(t, listed, undecided)
-	require.NotContains(t, b.nightly(config, 12).stdout, "Withdraw 1")
+	require.NotContains(t, b.nightly(config, 12).stdout, "no longer makes")
 }
