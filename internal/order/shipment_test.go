@@ -157,7 +157,7 @@ func TestOrdersAsShopsSendThem(t *testing.T) {
 		{`"return": true`, "/ship_from", nil},
 		{`"weight": {"value": 1, "unit": "lb"}`, "/weight cannot", nil},
 		{`"weight_g": null, "weight": {"value": 1, "unit": "st"}`, "/weight/unit", nil},
-		{`"weight_g": null, "weight": {"value": 400, "unit": "lb"}`, "/weight/value", nil},
+		{`"weight_g": null, "weight": {"value": 400, "unit": "lb"}`, "/weight/value", byKind{"easypost shipengine easyship": ""}},
 		{`"weight_g": null, "weight": {"value": 70, "unit": "lb"}`, `"weight_g":31752`, nil},
 		{`"weight_g": 1e400`, "/weight_g", nil},
 		{`"customs": {"items": [null, 1, {"colour": "red"}]}`, "/customs/items/2/colour", nil},
@@ -171,6 +171,9 @@ func TestOrdersAsShopsSendThem(t *testing.T) {
 					if slices.Contains(strings.Fields(kinds), kind) {
 						tt.want = want
 					}
+				}
+				if tt.want == "" { // The carrier decides.
+					continue
 				}
 				if stored, found := tryOrder(t, set, kind, tt.changes); tt.want[0] == '/' {
 					require.Contains(t, fmt.Sprint(found), "{"+tt.want, tt.changes)
