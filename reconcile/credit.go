@@ -30,9 +30,10 @@ func (a *audit) applyCredits() {
 }
 
 // reaches reports whether the date of the credit p lets it settle a charge. Without a label, nothing shows that an earlier credit
-// is for a repeat.
+// is for a repeat. A refund for poor service is not for a repeat of the same day, because nobody could have claimed that repeat yet.
 func (p *posting) reaches(charge *posting) bool {
-	return charge.date() <= p.date() || p.anyDate && (p.label != nil || !charge.isRepeat)
+	takesRefundBack := charge.isRepeat && charge.date() == p.date() && p.lines[0].Kind == invoice.ServiceCredit
+	return charge.date() <= p.date() && !takesRefundBack || p.anyDate && (p.label != nil || !charge.isRepeat)
 }
 
 // ownPieceFirst returns the charges to try a credit on, in turn. For a label with several pieces, these are the

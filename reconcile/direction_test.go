@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
@@ -152,5 +153,23 @@ func TestFreightThatMayBeOwedIsNotClaimedUnasked(t *testing.T) {
 		charges[2].Text, charges[2].Source = name, charges[1].Source
 		priced := label(func(l *reconcile.Label) { l.Cost = usd(12_00) })
 		require.Contains(t, outcome(tolerating(nil).Judge(reconcile.Group{Labels: []reconcile.Label{priced}, Charges: charges})), want+" I2", name)
+	}
+}
+
+func TestAServiceRefundDoesNotPayForARepeatOnItsInvoice(t *testing.T) {
+	t.Parallel()
+	for text, want := range map[string]string{
+		"freight 12 | service_credit -12, freight 12":                 "0.00 12.00; possible_duplicate_line I2 12.00",
+		"freight 10, fuel 2 | service_credit -10, freight 10":         "2.00 10.00; possible_duplicate_line I2 10.00",
+		"freight 10, fuel 2 | service_credit -12, freight 10, fuel 2": "0.00 12.00; possible_duplicate_line I2 12.00",
+		"freight 12 | service_credit -5, freight 12":                  "7.00 12.00; possible_duplicate_line I2 12.00",
+		"freight 12, freight 12, service_credit -12":                  "0.00 12.00; possible_duplicate_line I1 12.00",
+		"freight 10, fuel 2 | service_credit -5, fuel 2":              "7.00 2.00; possible_duplicate_line I2 2.00",
+
+		// A later credit may be the response to a claim, and a reversal is no refund.
+		"freight 12 | freight 12 | service_credit -12": "12.00 0.00",
+		"freight 12 | freight -12, freight 12":         "12.00 0.00",
+	} {
+		assert.Equal(t, want, outcome(judgeParcel(t, tolerating(nil), 12_00, text)), text)
 	}
 }

@@ -126,8 +126,8 @@ func creditedInFull(entries []*entry) map[*entry]bool {
 		if !e.billsFreight() {
 			match(due, e.price()...)
 		}
-		// A service credit on the only charge is a discount: the label has still been billed.
-		if len(due) > 1 {
+		// A service credit on the only earlier charge is a discount: the label has still been billed.
+		if count(due, func(f *entry) bool { return f.date < e.date }) > 1 {
 			match(due, e.lines[classServiceCredit]...)
 		}
 	}
