@@ -672,6 +672,7 @@ CREATE TABLE public.findings (
     dormant boolean DEFAULT false NOT NULL,
     parts jsonb,
     withheld_from_paid boolean,
+    successors text[],
     CONSTRAINT findings_cleared CHECK (((state = 'cleared'::text) = (cleared_on IS NOT NULL))),
     CONSTRAINT findings_finding_id_check CHECK ((finding_id ~ '^F-[0-9a-f]{20}$'::text)),
     CONSTRAINT findings_seen CHECK ((first_seen <= last_seen)),
@@ -1893,6 +1894,8 @@ CREATE INDEX findings_held ON public.findings USING btree (carrier, public.recon
 CREATE INDEX findings_intent ON public.findings USING btree (intent_id);
 
 CREATE INDEX findings_key ON public.findings USING btree (key, carrier);
+
+CREATE INDEX findings_moot ON public.findings USING btree (carrier, cleared_on) WHERE (successors IS NOT NULL);
 
 CREATE INDEX findings_state ON public.findings USING btree (state);
 

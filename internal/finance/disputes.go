@@ -6,7 +6,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/finance/caveat"
+	"waybill/internal/finance/moot"
 	"waybill/reconcile"
 	"waybill/reconcile/invoice"
 )
@@ -48,21 +48,5 @@ func (b Books) Disputes(ctx context.Context) ([]Disputes, error) {
 	return pgx.CollectRows(rows, pgx.RowToStructByPos[Disputes])
 }
 
-// MootClaim is a claim whose finding has ended without a credit. If it was sent, it must be withdrawn.
-type MootClaim struct {
-	FindingID, Carrier, Account, InvoiceNo, TrackingNo, Currency string
-	// Cents is the amount that was claimed, with tax.
-	Cents int64
-	// Disputed is false if the claim was only in a draft of the dispute file.
-	Disputed bool
-}
-
-// MootClaims returns the claims that have ended within 90 days of their carrier's latest run, the latest first.
-func (b Books) MootClaims(ctx context.Context) ([]MootClaim, error) {
-	rows, _ := b.DB.Query(ctx, `
-		SELECT finding_id, carrier, account, invoice_no, tracking_no, currency, hold_cents, cleared_from IS NOT NULL
-		FROM findings JOIN (SELECT carrier, max(as_of) AS latest FROM reconcile_runs GROUP BY 1) AS runs USING (carrier)
-		WHERE state = 'cleared' AND cleared_on > latest - 90 AND `+caveat.MootClaim+`
-		ORDER BY cleared_on DESC, carrier, invoice_no, tracking_no, finding_id`, pgx.NamedArgs{"hold_all": int64(reconcile.HoldAll)})
-	return pgx.CollectRows(rows, pgx.RowToStructByPos[MootClaim])
-}
+// MootClaims returns the claims to withdraw.
+func (b Books) MootClaims(ctx context.Context) ([]moot.Claim, error) { return moot.Claims(ctx, b.DB) }

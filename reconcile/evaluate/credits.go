@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"waybill/internal/finance/caveat"
+	"waybill/internal/finance/moot"
 	"waybill/reconcile"
 )
 
@@ -60,6 +61,8 @@ func (s *Session) caveatFacts(ctx context.Context, r Request, o Outcome) (facts 
 	}
 	if s.mode != Keep || o.LookBack {
 		facts.Credits = slices.Collect(maps.Values(o.unallocated))
+	} else if err == nil {
+		facts.MootClaims, err = moot.CountChanged(ctx, s.conn, r.Carrier, r.AsOf.String())
 	}
 	return facts, err
 }

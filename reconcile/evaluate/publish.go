@@ -36,9 +36,7 @@ func (s *Session) Publish(ctx context.Context, r Request, out *report.Report) (O
 	r.OnBalance = out.Balance
 	outcome, err := s.Evaluate(ctx, r, out.Find)
 	if err == nil {
-		moot := outcome.Caveats.MootClaims
 		outcome.Caveats, err = s.caveatFacts(ctx, r, outcome)
-		outcome.Caveats.MootClaims = moot
 	}
 	if err == nil {
 		err = out.Publish(outcome.Run)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/finance/caveat"
+	"waybill/internal/finance/moot"
 	"waybill/reconcile"
 	"waybill/reconcile/internal/record"
 )
@@ -44,7 +44,7 @@ const returnQuery = `
 const clearQuery = `
 	WITH cleared AS (
 		UPDATE findings f
-		SET state = 'cleared', cleared_on = @as_of,
+		SET state = 'cleared', cleared_on = @as_of, successors = NULL,
 			cleared_from = CASE WHEN state IN ('new', 'open') THEN cleared_from ELSE state END,
 			credited_cents = CASE WHEN hold_cents < @hold_all AND (finding_id IN (SELECT finding_id FROM staged_settled)
 					OR (invoice_no, tracking_no, line_no) IN (SELECT invoice_no, tracking_no, line_no FROM staged_settled))
@@ -61,9 +61,32 @@ const clearQuery = `
 	INSERT INTO finding_changes (finding_id, state, actor, why)
 	SELECT finding_id, 'cleared', @actor, CASE WHEN credited_cents > 0 THEN 'credited by the carrier' ELSE 'no longer found' END FROM cleared`
 
+// chargeKeys selects a finding's invoice, with one row for each value that identifies its charges. The row of the file
+// identifies an account fee, which has no tracking number.
+const chargeKeys = `finding_id, account, invoice_no, currency,
+	unnest(CASE kind WHEN 'small_differences' THEN ARRAY[kind] ELSE ARRAY[nullif(tracking_no, ''), source_file || ':' || source_row] END) AS charge`
+
+// successorsQuery stores the successors of the claims that have cleared without a credit. See package [moot]. It must run before
+// the new findings are stored, because it could not recognise them afterwards.
+const successorsQuery = `
+	UPDATE findings f SET successors = s.ids
+	FROM (
+		SELECT ended.finding_id, array_remove(array_agg(DISTINCT found.finding_id), NULL) AS ids
+		FROM (
+			SELECT ` + chargeKeys + ` FROM findings f
+			WHERE carrier = @carrier AND cleared_on = @as_of AND successors IS NULL AND credited_cents = 0 AND hold_cents > 0 AND hold_cents < @hold_all
+				AND coalesce(cleared_from = 'disputed', ` + moot.Proved + ` OR ` + moot.WasDisputed + `)
+		) AS ended LEFT JOIN (
+			SELECT ` + chargeKeys + ` FROM staged_findings s
+			WHERE hold_cents > 0 AND hold_cents < @hold_all AND coalesce((SELECT state = 'cleared' FROM findings WHERE finding_id = s.finding_id), true)
+		) AS found USING (account, invoice_no, currency, charge)
+		GROUP BY 1
+	) AS s
+	WHERE carrier = @carrier AND cleared_on = @as_of AND f.finding_id = s.finding_id`
+
 // saveFindings updates what was found and clears what was not.
 func (e *evaluation) saveFindings(ctx context.Context) error {
-	return e.exec(ctx, "saving findings", returnQuery, `
+	return e.exec(ctx, "saving findings", clearQuery, successorsQuery, returnQuery, `
 		INSERT INTO findings AS f (`+record.Columns+`, last_seen)
 		SELECT DISTINCT ON (finding_id) *, @as_of::date FROM staged_findings ORDER BY finding_id, abs(difference_cents) DESC
 		ON CONFLICT (finding_id) DO UPDATE
@@ -75,7 +98,7 @@ func (e *evaluation) saveFindings(ctx context.Context) error {
 				-- The stored results lack a write-off that was made or undone after the snapshot.
 				AND f.written_off_on IS NOT DISTINCT FROM excluded.written_off_on,
 			last_seen = greatest(excluded.last_seen, f.first_seen)`,
-		clearQuery, `INSERT INTO reconcile_runs (carrier, as_of) VALUES (@carrier, @as_of) ON CONFLICT DO NOTHING`)
+		`INSERT INTO reconcile_runs (carrier, as_of) VALUES (@carrier, @as_of) ON CONFLICT DO NOTHING`)
 }
 
 func (e *evaluation) readCleared(ctx context.Context) (err error) {
@@ -84,8 +107,7 @@ func (e *evaluation) readCleared(ctx context.Context) (err error) {
 	if e.Cleared, err = pgx.CollectRows(rows, record.Scan); err != nil {
 		return err
 	}
-	return e.tx.QueryRow(ctx, `SELECT greatest(count(*) - 100, 0), count(*) FILTER (WHERE `+caveat.MootClaim+`)`+cleared, e.args()).
-		Scan(&e.MoreCleared, &e.Caveats.MootClaims)
+	return e.tx.QueryRow(ctx, `SELECT greatest(count(*) - 100, 0)`+cleared, e.args()).Scan(&e.MoreCleared)
 }
 
 func (e *evaluation) saveInvoices(ctx context.Context) error {

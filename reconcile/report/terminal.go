@@ -255,8 +255,8 @@ func (r *Report) Headlines(limit int) []string {
 		lines = append(lines, fmt.Sprintf("and %d more", more))
 	}
 	if r.mootClaims > 0 {
-		lines = append(lines, "Waybill no longer makes "+count(r.mootClaims, "claim")+". Withdraw any that you have sent. "+
-			"For the list, run `waybill reconcile disputes to-withdraw`, or open Disputes in the console.")
+		lines = append(lines, "Waybill no longer makes "+count(r.mootClaims, "claim")+". "+
+			"To see what to withdraw, run `waybill reconcile disputes to-withdraw`, or open Disputes in the console.")
 	}
 	return lines
 }

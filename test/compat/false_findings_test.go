@@ -86,10 +86,11 @@ func testFalseFindingsAreTakenBack(t *testing.T, released string) {
 		"T1 late_adjustment new 1500", "T2 billed_twice acknowledged 1500", "T3 late_adjustment acknowledged 1000",
 		"T4 late_adjustment acknowledged 3500", "T5 late_adjustment acknowledged 3500", "T5 possible_duplicate_line acknowledged 200",
 	}, findings())
-	require.Regexp(t, `U2\tT1\t15.00 USD\ttrue\n.*U2\tT3\t11.00 USD\ttrue`, b.finance("disputes to-withdraw"))
+	require.Regexp(t, `U2\tT1\t15.00 USD\ttrue\t0.00 USD\tF-\w+\n.*U2\tT3\t11.00 USD\ttrue\t11.00 USD`, b.finance("disputes to-withdraw"))
 	require.Contains(t, b.finance("findings show "+writeOff), "written off: checked")
 
 	decide("ack", `state = 'new'`, 1)
+	require.Contains(t, b.finance("disputes to-withdraw"), "T1\t15.00 USD\ttrue\t15.00 USD")
 	decided := findings()
 	b.run(0, "reconcile", "nightly", "--config", b.config, "--as-of=2026-04-02", "--full")
 	require.Equal(t, decided, findings())

@@ -94,7 +94,7 @@ var rules = []rule{
 	},
 	{
 		packages: "internal/finance",
-		allow:    "carrier outbox internal/finance/caveat internal/operations/accountid reconcile reconcile/ingest reconcile/evaluate reconcile/invoice reconcile/report reconcile/sheet reconcile/store reconcile/workbook internal/operations/audit internal/finance/ledger internal/platform/columns internal/platform/spreadsheet",
+		allow:    "carrier outbox internal/finance/caveat internal/finance/moot internal/operations/accountid reconcile reconcile/ingest reconcile/evaluate reconcile/invoice reconcile/report reconcile/sheet reconcile/store reconcile/workbook internal/operations/audit internal/finance/ledger internal/platform/columns internal/platform/spreadsheet",
 		deny:     "net/http",
 		why:      "payments and months build on reconciliation, and serve every transport",
 	},
@@ -108,6 +108,11 @@ var rules = []rule{
 		allow:    "carrier reconcile reconcile/invoice",
 		deny:     database,
 		why:      "reports and the books share one pure rule for warnings",
+	},
+	{
+		packages: "internal/finance/moot",
+		allow:    "reconcile/store",
+		why:      "reports and the books share one list of the claims to withdraw",
 	},
 	{
 		packages: "internal/finance/ledger",

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"waybill/carrier"
 	"waybill/internal/finance"
@@ -19,7 +20,7 @@ type disputesCommand struct {
 	Add  addDisputeCommand   `cmd:"" help:"Dispute an invoice line that the rules approve, which withholds it. It is safe to repeat."`
 	File disputeFileCommand  `cmd:"" help:"Print the dispute file of one account as CSV, and mark exactly its claims as disputed. It is safe to repeat."`
 
-	ToWithdraw mootClaimsCommand `cmd:"" help:"List the claims that have ended without a credit in the last 90 days. Withdraw those that you have sent."`
+	ToWithdraw mootClaimsCommand `cmd:"" help:"List the claims that have ended without a credit in the last 90 days. Decide the findings in review_first, and then withdraw the amount in to_withdraw."`
 }
 
 type showDisputesCommand struct{}
@@ -46,9 +47,10 @@ type mootClaimsCommand struct{}
 func (c *mootClaimsCommand) Run(p *command.Process, parent *disputesCommand, x *exit) error {
 	return x.with(p.Ctx, parent.Database.forReading().withBooks(p.Ctx, func(b finance.Books) error {
 		claims, err := b.MootClaims(p.Ctx)
-		printRow(p.Stderr, "finding_id", "carrier", "account", "invoice_no", "tracking_no", "amount_claimed", "disputed")
+		printRow(p.Stderr, "finding_id", "carrier", "account", "invoice_no", "tracking_no", "amount_claimed", "disputed", "to_withdraw", "review_first")
 		for _, m := range claims {
-			printRow(p.Stdout, m.FindingID, m.Carrier, m.Account, m.InvoiceNo, m.TrackingNo, money(m.Cents, m.Currency), m.Disputed)
+			printRow(p.Stdout, m.FindingID, m.Carrier, m.Account, m.InvoiceNo, m.TrackingNo, money(m.ClaimedCents, m.Currency), m.Disputed,
+				money(m.WithdrawCents, m.Currency), strings.Join(m.ReviewFirst, " "))
 		}
 		return err
 	}))

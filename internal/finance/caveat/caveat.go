@@ -44,14 +44,9 @@ type Facts struct {
 	Opening map[reconcile.InvoiceKey]bool
 	// Name returns the current name of an account. It is optional.
 	Name func(id string) string
-	// MootClaims counts the findings that were cleared on the day of the run, and of which [MootClaim] is true.
+	// MootClaims counts the claims to withdraw that have changed since the previous report.
 	MootClaims int64
 }
-
-// MootClaim is an SQL condition on a cleared finding. It is true if the finding was in a dispute file, or in a draft of one, and
-// has ended without a credit. Its claim must then be withdrawn.
-const MootClaim = `(credited_cents = 0 AND hold_cents > 0 AND hold_cents < @hold_all AND (cleared_from = 'disputed'
-	OR cleared_from IS NULL AND review_group = 'billing_errors' AND kind <> 'possible_duplicate_line' AND NOT provisional))`
 
 // List is the reasons to doubt some amounts to pay.
 type List []item

@@ -38,5 +38,5 @@ func TestDisputesListsTheClaimsToWithdraw(t *testing.T) {
 	require.NotContains(t, v.sees("/disputes").text(), "Claims to withdraw")
 	v.exec(`UPDATE invoice_lines SET tracking_no = '', kind = 'invoice_level'; UPDATE reconcile_checkpoints SET checkpoint = NULL`)
 	v.bill("A2", today(), "USD", fee(500))
-	v.sees("/disputes", "Claims to withdraw", "STRAY A1", "Marked as disputed 9.00 USD")
+	v.sees("/disputes", "Claims to withdraw", "STRAY A1", "Marked as disputed 9.00 USD 9.00 USD")
 }
