@@ -65,21 +65,6 @@ func distrustedBy(totals []summaryFindings) string {
 	return listed(out)
 }
 
-func pageFacts(p summaryParameters) []fact {
-	return []fact{
-		{"Labels", labelsSince(p.Since)},
-		{"Grace", count(int64(p.GraceDays), "day")},
-		{"Time zone", p.Timezone},
-	}
-}
-
-func labelsSince(day string) string {
-	if day == "" {
-		return "all ever bought"
-	}
-	return "since " + day
-}
-
 // pageCards are the figures that are seen first.
 func pageCards(s *summary) []card {
 	look := card{Label: "Needs review", Values: []string{grouped(s.Urgent)}, Note: "findings", Tone: "good"}
