@@ -8,6 +8,8 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
+	"go.uber.org/zap"
+	"go.uber.org/zap/zaptest/observer"
 
 	"waybill/carrier"
 	"waybill/outbox/internal/intent"
@@ -82,4 +84,29 @@ func TestBoughtAtIsNeverInTheFuture(t *testing.T) {
 	}))
 	require.NoError(t, <-worked)
 	require.Equal(t, 1, b.count(`SELECT count(*) FROM labels WHERE bought_at <= clock_timestamp()`))
+}
+
+func TestOnlyAStoredLabelIsLoggedAsARecovery(t *testing.T) {
+	t.Parallel()
+	core, logs := observer.New(zap.InfoLevel)
+	b := setup(t, byLookup, func(c *Config) { c.Logger = zap.New(core) })
+	_, id := b.accepted()
+	late := b.claim(id)
+	label := b.carrier.charge(carrier.Purchase{Reference: late.Order.Reference, Shipment: carrier.Shipment{Service: "ground", WeightG: 1450}})
+	label.Document.Format = carrier.PDF
+	result := intent.Result{
+		Lease: late.Lease, Order: late.Order, Account: "SIM-1", PlannedAt: late.Before.Now, BoughtAt: late.Before.Now,
+		LabelID:    uuid.Must(uuid.NewV7()),
+		Conclusion: machine.ConcludeCall(late.Before, carrier.Result{Outcome: carrier.Bought, Label: &label}, byLookup, b.box.cfg.Policy),
+	}
+	b.expireLease(id)
+	b.claim(id)
+	b.box.txn.Log.ReportTask("complete", ErrUnavailable)
+	for recoveries, want := range []intent.Completion{intent.Fenced, intent.Stored} {
+		got, err := b.box.intents.TryComplete(t.Context(), result)
+		require.NoError(t, err)
+		require.Equal(t, want, got)
+		require.Equal(t, recoveries, logs.FilterMessage("orders can be updated again").Len())
+		b.expireLease(id)
+	}
 }

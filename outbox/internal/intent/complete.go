@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/cenkalti/backoff/v4"
@@ -78,17 +77,27 @@ func (s *Store) TryComplete(ctx context.Context, r Result) (Completion, error) {
 // CompleteBatch is the transaction of [Store.Complete].
 func (s *Store) CompleteBatch(ctx context.Context, results []Result) (completions []Completion, err error) {
 	runner := s.cfg.Txn.ForBatches()
-	if !slices.ContainsFunc(results, func(r Result) bool { return r.Conclusion.Label != nil }) {
-		runner.Log = nil // This batch can succeed while labels cannot be stored, so it must not be logged as a recovery.
-	}
+	runner.Log = nil // See logLabels.
 	err = runner.InTx(ctx, "complete", func(ctx context.Context, tx pgx.Tx) (err error) {
 		completions, err = s.CompleteIn(ctx, tx, results)
 		return err
 	})
+	s.logLabels(results, completions, err)
 	if err != nil {
 		return nil, fmt.Errorf("completing %d attempts: %w", len(results), err)
 	}
 	return completions, nil
+}
+
+// logLabels logs whether labels can be stored. A batch that stores no label proves no recovery, because such a batch can commit
+// while the table of labels is locked.
+func (s *Store) logLabels(results []Result, completions []Completion, err error) {
+	for i := range results {
+		if results[i].Conclusion.Label != nil && (errors.Is(err, txn.ErrUnavailable) || err == nil && completions[i] == Stored) {
+			s.cfg.Txn.Log.ReportTask("complete", err)
+			return
+		}
+	}
 }
 
 // CompleteIn stores results in tx. The key, the intent, the label, its documents and its events change together,
