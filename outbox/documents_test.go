@@ -58,8 +58,8 @@ func TestOrphanedObjects(t *testing.T) {
 	t.Parallel()
 	b, objects := setupObjects(t)
 	_, label := b.sold()
-	old := "2026/01/01/00/0000_" + label.String()
-	for _, key := range []string{old + "_used", old + "_orphan", "2026/01/foreign", objects.Keys()[0] + "young"} {
+	old := "2015/01/01/00/0000_" + label.String()
+	for _, key := range []string{old + "_used", old + "_orphan", "2015/01/foreign", objects.Keys()[0] + "young"} {
 		require.NoError(t, objects.Put(t.Context(), key, []byte("x")))
 	}
 	b.exec(`UPDATE label_documents SET object_key = $1`, old+"_used")

@@ -123,7 +123,7 @@ func (e *edges) text(other bool, usual string, others ...string) string {
 }
 
 // printed is the day of every invoice.
-var printed = time.Date(2026, 3, 15, 0, 0, 0, 0, time.UTC)
+var printed = time.Date(2015, 3, 15, 0, 0, 0, 0, time.UTC)
 
 func (e *edges) label(number string, cents int64) (intent, row []any) {
 	e.labels++

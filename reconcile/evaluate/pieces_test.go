@@ -18,7 +18,7 @@ func oneLabel(t *testing.T, change string) *edges {
 	e := &edges{t: t, pool: testdb.New(t), chance: rand.New(rand.NewPCG(1, 2))}
 	e.sow(1)
 	e.lines = nil
-	e.exec(`UPDATE labels SET cost_cents = 3000, currency = 'USD', account = 'SIM-1', bought_at = '2026-03-10', void_state = 'none', voided_at = NULL;` + change)
+	e.exec(`UPDATE labels SET cost_cents = 3000, currency = 'USD', account = 'SIM-1', bought_at = '2015-03-10', void_state = 'none', voided_at = NULL;` + change)
 	return e
 }
 
@@ -84,8 +84,8 @@ func TestAScanWithdrawsTheClaimForAVoidLabel(t *testing.T) {
 	t.Parallel()
 	const scan = `
 		INSERT INTO label_tracking (label_id, carrier, caller_id, ship_date, ships_at, rank, state, scanned_at, scan_recorded_at)
-		SELECT label_id, carrier, caller_id, bought_at, bought_at, 1, 'scanned', '2026-03-12', now() FROM labels`
-	const void = `UPDATE labels SET void_state = 'voided', voided_at = '2026-03-11'`
+		SELECT label_id, carrier, caller_id, bought_at, bought_at, 1, 'scanned', '2015-03-12', now() FROM labels`
+	const void = `UPDATE labels SET void_state = 'voided', voided_at = '2015-03-11'`
 
 	billed := oneLabel(t, void)
 	billed.bill("INV-1", map[string]int64{"SIM000000": 3000})

@@ -32,7 +32,7 @@ func withLabel(t *testing.T, carrier, account string) books {
 			RETURNING *
 		)
 		`+testdb.InsertLabels(`i`, testdb.Columns{"account": "$2", "tracking_no": "'770000000011'", "cost_cents": "1240"}),
-		carrier, account, "2026-03-02 12:00Z")
+		carrier, account, "2015-03-02 12:00Z")
 	return b
 }
 
@@ -44,7 +44,7 @@ func (b books) exec(sql string, args ...any) {
 // run reconciles files and returns the output.
 func (b books) run(wantStatus int, files ...string) string {
 	b.t.Helper()
-	args := []string{"run", "--database-url", b.pool.Config().ConnString(), "--carrier", b.carrier, "--as-of", "2026-03-31", "--out", b.t.TempDir()}
+	args := []string{"run", "--database-url", b.pool.Config().ConnString(), "--carrier", b.carrier, "--as-of", "2015-03-31", "--out", b.t.TempDir()}
 	var out strings.Builder
 	status := reconcile.Run(b.t.Context(), append(args, files...), func(string) string { return "" }, &out, &out)
 	require.Equal(b.t, wantStatus, status, out.String())
@@ -77,13 +77,13 @@ func TestWorkbooksWithExponentsMatchTheLabel(t *testing.T) {
 	t.Parallel()
 	b := withLabel(t, "fedex", "510087000")
 	for _, file := range []string{
-		fedexWorkbook(t, "510087000,20260316,812300001,12.4,770000000011,12.4,12.4,2.0260302E7"),
-		fedexWorkbook(t, "5.10087E8,2.0260316E7,8.12300001E8,1.24E1,7.70000000011E11,1240E-2,1.24E+1,20260302"),
-		saved(t, fedexHeader+"510087000,20260316,812300001,12.40,770000000011,12.40,12.40,20260302,,\n"),
+		fedexWorkbook(t, "510087000,20150316,812300001,12.4,770000000011,12.4,12.4,2.0150302E7"),
+		fedexWorkbook(t, "5.10087E8,2.0150316E7,8.12300001E8,1.24E1,7.70000000011E11,1240E-2,1.24E+1,20150302"),
+		saved(t, fedexHeader+"510087000,20150316,812300001,12.40,770000000011,12.40,12.40,20150302,,\n"),
 	} {
-		require.Contains(t, b.run(0, file), "Invoice 812300001 of 2026-03-16, account 510087000, USD: pay 12.40, hold 0.00")
+		require.Contains(t, b.run(0, file), "Invoice 812300001 of 2015-03-16, account 510087000, USD: pay 12.40, hold 0.00")
 	}
-	lost := fedexWorkbook(t, "510087000,20260316,812300002,12.4,9.4001118992231975E21,12.4,12.4,20260302")
+	lost := fedexWorkbook(t, "510087000,20150316,812300002,12.4,9.4001118992231975E21,12.4,12.4,20150302")
 	require.Contains(t, b.run(3, lost), "lost its digits")
 }
 
@@ -91,10 +91,10 @@ func TestSummaryShipmentWithoutTrackingNumberIsHeld(t *testing.T) {
 	t.Parallel()
 	out := withLabel(t, "ups", "A12345").run(1, saved(t,
 		"Account Number,Invoice Number,Invoice Date,Amount Due,Tracking Number,Billed Charge,Invoice Section\n"+
-			"A12345,7,2026-03-16,67.40,770000000011,12.40,Outbound/Shipping API\n"+
-			"A12345,7,2026-03-16,67.40,,25.00,Outbound/Shipping API\n"+
-			"A12345,7,2026-03-16,67.40,,25.00,Outbound/Shipping API\n"+
-			"A12345,7,2026-03-16,67.40,,5.00,Service Charges\n"))
+			"A12345,7,2015-03-16,67.40,770000000011,12.40,Outbound/Shipping API\n"+
+			"A12345,7,2015-03-16,67.40,,25.00,Outbound/Shipping API\n"+
+			"A12345,7,2015-03-16,67.40,,25.00,Outbound/Shipping API\n"+
+			"A12345,7,2015-03-16,67.40,,5.00,Service Charges\n"))
 	require.Contains(t, out, "pay 17.40, hold 50.00")
 	require.Regexp(t, `no matching label +50.00`, out)
 }
@@ -102,7 +102,7 @@ func TestSummaryShipmentWithoutTrackingNumberIsHeld(t *testing.T) {
 func TestNewReaderVersionReplacesTheStoredReading(t *testing.T) {
 	t.Parallel()
 	b := withLabel(t, "fedex", "510087000")
-	file := saved(t, fedexHeader+"510087000,20260316,7,14.88,770000000011,12.40,14.88,20260302,Turkey VAT on Freight,2.48\n")
+	file := saved(t, fedexHeader+"510087000,20150316,7,14.88,770000000011,12.40,14.88,20150302,Turkey VAT on Freight,2.48\n")
 	b.run(0, file)
 	// This is how version 1 stored the file.
 	b.exec(`UPDATE invoice_files SET options = regexp_replace(options, '^v\d+', 'v1')`)

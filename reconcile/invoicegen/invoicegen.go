@@ -138,10 +138,10 @@ type World struct {
 }
 
 // AsOf is the day as of which every world is judged; the labels were bought months before it.
-var asOf = time.Date(2026, 2, 27, 0, 0, 0, 0, time.UTC)
+var asOf = time.Date(2015, 2, 27, 0, 0, 0, 0, time.UTC)
 
 // monday is the day of the first weekly invoice.
-var monday = time.Date(2025, 9, 1, 0, 0, 0, 0, time.UTC)
+var monday = time.Date(2014, 9, 1, 0, 0, 0, 0, time.UTC)
 
 // defaultLabels is how many labels a world has: enough for several fates to meet on one invoice.
 const defaultLabels = 12

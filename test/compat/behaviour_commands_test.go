@@ -67,8 +67,8 @@ func (b behaviour) observeScript(t *testing.T, tree string) {
 	sim := startSimulator(t, simKind)
 	s := newStack(t, tree, sim.carriersFile)
 	s.restart(tree)
-	invoice := invoiceFor(t, "2026-03-09", s.finish(simKind.order(1), http.StatusCreated))
-	s.query(`UPDATE labels SET bought_at = '2026-03-02T12:00:00Z' RETURNING ''`)
+	invoice := invoiceFor(t, "2015-03-09", s.finish(simKind.order(1), http.StatusCreated))
+	s.query(`UPDATE labels SET bought_at = '2015-03-02T12:00:00Z' RETURNING ''`)
 	value := func(name string) string {
 		if name == "FINDING" {
 			return strings.Join(s.query(`SELECT finding_id FROM findings`), " ")

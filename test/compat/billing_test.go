@@ -43,7 +43,7 @@ const sharedAccountLabels = `
 		INSERT INTO label_intents (intent_id, label_id, caller_id, idem_key, request_hash, request_id, order_id, parcel_no,
 			label_version, carrier, reference, request, state, created_at, finished_at)
 		SELECT md5(tracking)::uuid, md5(tracking)::uuid, 'shop', 'k' || n, sha256(''), 'r', n, 1,
-			1, entry, 'REF' || n, '{}', 'purchased', '2026-03-02 12:00Z', '2026-03-02 12:00Z'
+			1, entry, 'REF' || n, '{}', 'purchased', '2015-03-02 12:00Z', '2015-03-02 12:00Z'
 		FROM purchases
 		RETURNING intent_id, order_id AS n, idem_key, reference, finished_at
 	)
@@ -57,27 +57,27 @@ const sharedAccountLabels = `
 // sharedAccountInvoices bill 135.53 in all. The real differences are a return at UPS and, at FedEx, 0.03 more fuel, an
 // address correction with its fuel, and an unknown charge.
 var sharedAccountInvoices = map[string]string{
-	"U1.csv": upsRow("A1B2C3,2026-03-07,U1,12.00,1ZA1B2C30300000011,SHP,ISS,Ground Commercial,12.00"),
-	"U2.csv": upsRow("D4E5F6,2026-03-07,U2,25.00,1ZD4E5F60300000011,SHP,ISS,Ground Commercial,10.00") +
-		upsRow("D4E5F6,2026-03-07,U2,25.00,1ZD4E5F60300000022,SHP,ISS,Ground Commercial,15.00"),
-	"U3.csv": upsRow("D4E5F6,2026-03-14,U3,8.00,1ZD4E5F60300000011,RTN,RTS,Ground Undeliverable Return,8.00"),
+	"U1.csv": upsRow("A1B2C3,2015-03-07,U1,12.00,1ZA1B2C30300000011,SHP,ISS,Ground Commercial,12.00"),
+	"U2.csv": upsRow("D4E5F6,2015-03-07,U2,25.00,1ZD4E5F60300000011,SHP,ISS,Ground Commercial,10.00") +
+		upsRow("D4E5F6,2015-03-07,U2,25.00,1ZD4E5F60300000022,SHP,ISS,Ground Commercial,15.00"),
+	"U3.csv": upsRow("D4E5F6,2015-03-14,U3,8.00,1ZD4E5F60300000011,RTN,RTS,Ground Undeliverable Return,8.00"),
 	"payments.csv": `created_at,id,status,source_type,target_type,charge_type,amount,tracking_code
-2026-03-02T12:00:00Z,paylog_1,complete,user,easypost,service_fee,$8.00000,9400100000000000000011
-2026-03-02T12:00:00Z,paylog_2,complete,user,easypost,service_fee,$13.00000,1ZX9Y8Z70300000011
+2015-03-02T12:00:00Z,paylog_1,complete,user,easypost,service_fee,$8.00000,9400100000000000000011
+2015-03-02T12:00:00Z,paylog_2,complete,user,easypost,service_fee,$13.00000,1ZX9Y8Z70300000011
 `,
 	"900000001.csv": "Bill to Account Number,Invoice Date,Invoice Number,Original Amount Due,Express or Ground Tracking ID," +
 		"Transportation Charge Amount,Net Charge Amount,Service Type,Shipment Date" +
 		strings.Repeat(",Tracking ID Charge Description,Tracking ID Charge Amount", 2) + `
-510087020,20260312,900000001,69.53,794900000001,10.00,12.03,Ground,20260302,Fuel Surcharge,2.03,,
-510087020,20260312,900000001,69.53,794900000002,10.00,40.80,Ground,20260302,Fuel Surcharge,6.80,Address Correction,24.00
-510087020,20260312,900000001,69.53,794900000003,10.00,16.70,Ground,20260302,Fuel Surcharge,2.00,USPS Non-Mach Surcharge,4.70
+510087020,20150312,900000001,69.53,794900000001,10.00,12.03,Ground,20150302,Fuel Surcharge,2.03,,
+510087020,20150312,900000001,69.53,794900000002,10.00,40.80,Ground,20150302,Fuel Surcharge,6.80,Address Correction,24.00
+510087020,20150312,900000001,69.53,794900000003,10.00,16.70,Ground,20150302,Fuel Surcharge,2.00,USPS Non-Mach Surcharge,4.70
 `,
 }
 
 // upsRow expands a freight charge to a row of UPS Billing Data. The values are the account, the invoice's date, number
 // and total, the tracking number, two category codes, the text and the amount.
 func upsRow(values string) string {
-	fields := [250]string{0: "2.1", 3: "US", 9: "USD", 11: "2026-03-02", 43: "FRT", 44: "003"}
+	fields := [250]string{0: "2.1", 3: "US", 9: "USD", 11: "2015-03-02", 43: "FRT", 44: "003"}
 	columns := []int{3, 5, 6, 11, 21, 35, 36, 46, 53}
 	for i, value := range strings.Split("0000"+values, ",") {
 		fields[columns[i]-1] = value
@@ -91,7 +91,7 @@ func testMisfiledInvoices(t *testing.T, released string) {
 	s := newStack(t, released, startSimulator(t, simKind).carriersFile)
 	s.query(sharedAccountLabels)
 	config := writeSharedAccounts(t)
-	s.run(1, "reconcile", "nightly", "--config", config, "--as-of=2026-03-31")
+	s.run(1, "reconcile", "nightly", "--config", config, "--as-of=2015-03-31")
 
 	const unmatched = `kind IN ('billed_no_label', 'never_billed')`
 	decide := func(action string, count int, condition string) {
@@ -106,27 +106,27 @@ func testMisfiledInvoices(t *testing.T, released string) {
 	decide("dispute", 1, `kind = 'unknown_charge'`)
 	decide("ack", 1, `invoice_no = 'U3'`)
 	for invoice, amount := range map[string]string{"U1": "12.00", "U2": "25.00", "900000001": "64.80"} {
-		s.finance(fmt.Sprintf("payments record %s --amount=%s --date=2026-03-20 --reference=ACH-%[1]s --actor=ann", invoice, amount))
+		s.finance(fmt.Sprintf("payments record %s --amount=%s --date=2015-03-20 --reference=ACH-%[1]s --actor=ann", invoice, amount))
 	}
-	s.finance("close 2026-03 --actor=ann")
+	s.finance("close 2015-03 --actor=ann")
 	const freight, bookedTwice = 135_53 - 4_73 - 4_80, 12_00 + 13_00 + 15_00 // 4.73 are disputed, and 4.80 written off.
-	require.Equal(t, freight+bookedTwice, s.journalSums("2026-03")["current freight"])
+	require.Equal(t, freight+bookedTwice, s.journalSums("2015-03")["current freight"])
 
 	recorded := func() string {
 		decisions := s.query(`SELECT concat_ws(' ', finding_id, carrier, kind, state, difference_cents) FROM findings WHERE NOT ` + unmatched + ` ORDER BY 1`)
-		return strings.Join(decisions, "\n") + s.finance("journal 2026-03", "journal 2026-03 --detail", "payments list", "disputes", "invoices")
+		return strings.Join(decisions, "\n") + s.finance("journal 2015-03", "journal 2015-03 --detail", "payments list", "disputes", "invoices")
 	}
 	before := recorded()
 
 	s.switchTo(current)
 	require.Equal(t, before, recorded())
-	for _, flags := range []string{"--as-of=2026-04-01", "--as-of=2026-04-02", "--as-of=2026-04-02 --full"} {
+	for _, flags := range []string{"--as-of=2015-04-01", "--as-of=2015-04-02", "--as-of=2015-04-02 --full"} {
 		s.run(0, "reconcile", append([]string{"nightly", "--config", config}, strings.Fields(flags)...)...)
 		require.Equal(t, slices.Repeat([]string{"cleared"}, 6), s.query(`SELECT state FROM findings WHERE `+unmatched), flags)
 		require.Equal(t, before, recorded(), flags)
 	}
-	s.finance("close 2026-04 --actor=ann")
-	require.Equal(t, map[string]int{"adjustment freight": -bookedTwice, "adjustment accrued": bookedTwice}, s.journalSums("2026-04"))
+	s.finance("close 2015-04 --actor=ann")
+	require.Equal(t, map[string]int{"adjustment freight": -bookedTwice, "adjustment accrued": bookedTwice}, s.journalSums("2015-04"))
 	require.Equal(t, before, recorded())
 }
 
@@ -169,7 +169,7 @@ func (s *stack) journalSums(month string) map[string]int {
 func testSharedAccountsAndDecisionsByCause(t *testing.T, released string) {
 	s := newStack(t, released, startSimulator(t, simKind).carriersFile)
 	s.query(sharedAccountLabels)
-	night := []string{"nightly", "--config", writeSharedAccounts(t), "--as-of=2026-03-31", "--full"}
+	night := []string{"nightly", "--config", writeSharedAccounts(t), "--as-of=2015-03-31", "--full"}
 	s.run(1, "reconcile", night...)
 	require.Empty(t, s.query(`SELECT kind FROM findings WHERE kind IN ('billed_no_label', 'never_billed')`))
 	decide := func(action, filter string) {
@@ -184,9 +184,9 @@ func testSharedAccountsAndDecisionsByCause(t *testing.T, released string) {
 		decide("ack", filter)
 	}
 	s.run(0, "reconcile", night...)
-	s.finance("payments record U2 --amount=25.00 --date=2026-03-20 --reference=ACH-1 --actor=ann", "close 2026-03 --actor=ann")
+	s.finance("payments record U2 --amount=25.00 --date=2015-03-20 --reference=ACH-1 --actor=ann", "close 2015-03 --actor=ann")
 	books := func() string {
-		return s.finance("findings list --state=all", "findings groups --state=disputed", "invoices", "disputes", "journal 2026-03 --detail")
+		return s.finance("findings list --state=all", "findings groups --state=disputed", "invoices", "disputes", "journal 2015-03 --detail")
 	}
 	before := books()
 

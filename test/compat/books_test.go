@@ -14,7 +14,7 @@ import (
 	"waybill/test/testfile"
 )
 
-// newMarchBooks returns a stack of the release with a running API and one invoice. That invoice, I1 of March 2026, bills
+// newMarchBooks returns a stack of the release with a running API and one invoice. That invoice, I1 of March 2015, bills
 // 10.00 too much for a label.
 func newMarchBooks(t *testing.T, released string) *stack {
 	t.Helper()
@@ -22,15 +22,15 @@ func newMarchBooks(t *testing.T, released string) *stack {
 	s.useKey("labels:write,finance:read")
 	s.restart(released)
 	label := s.finish(simKind.order(1), http.StatusCreated)
-	s.query(`UPDATE labels SET bought_at = '2026-03-02T12:00:00Z' RETURNING ''`)
-	s.reconcileMarch(invoiceFor(t, "2026-03-09", label))
+	s.query(`UPDATE labels SET bought_at = '2015-03-02T12:00:00Z' RETURNING ''`)
+	s.reconcileMarch(invoiceFor(t, "2015-03-09", label))
 	return s
 }
 
 // reconcileMarch imports a file, and expects findings that need review.
 func (s *stack) reconcileMarch(file string) {
 	s.t.Helper()
-	s.run(1, "reconcile", "run", "--carrier=sim", "--as-of=2026-03-31", "--out", s.t.TempDir(), file)
+	s.run(1, "reconcile", "run", "--carrier=sim", "--as-of=2015-03-31", "--out", s.t.TempDir(), file)
 }
 
 // finance runs reconcile with each command line, and returns their joined output.
@@ -48,7 +48,7 @@ func (s *stack) finance(commands ...string) string {
 func testAllocations(t *testing.T, released string) {
 	s, h := newMarchBooks(t, released), newHistory()
 	finding := s.query(`SELECT finding_id FROM findings`)[0]
-	note := testfile.Temp(t, "C1.csv", invoiceHeader+"C1,2026-03-16,sim,SIM-1,USD,1,adjustment,,-6.00,-6.00\n")
+	note := testfile.Temp(t, "C1.csv", invoiceHeader+"C1,2015-03-16,sim,SIM-1,USD,1,adjustment,,-6.00,-6.00\n")
 	s.reconcileMarch(note)
 	credit := s.query(`SELECT credit_id FROM invoice_credits`)[0]
 	const signed = " --actor=ann --why=agreed"
@@ -57,7 +57,7 @@ func testAllocations(t *testing.T, released string) {
 		"credits undo "+credit+signed,
 		"credits allocate "+credit+" "+finding+" --amount=3.00"+signed,
 		"credits allocate "+credit+" --rebate --amount=1.00"+signed,
-		"credits record "+finding+" --amount=2.50 --date=2026-03-20 --reference=CR-77"+signed,
+		"credits record "+finding+" --amount=2.50 --date=2015-03-20 --reference=CR-77"+signed,
 	)
 	withheld := func() int64 {
 		return gjson.Get(s.get(s.url+"/v1/invoices").body, `invoices.#(invoice_no=="I1").hold_cents`).Int()
@@ -73,7 +73,7 @@ func testAllocations(t *testing.T, released string) {
 	}
 	allocated := readFinding()
 	invoices := s.get(s.url + "/v1/invoices")
-	books := func() string { return s.finance("credits list --all", "invoices", "journal 2026-03 --preview") }
+	books := func() string { return s.finance("credits list --all", "invoices", "journal 2015-03 --preview") }
 	before := books()
 	recorded := "/v1/credits/" + s.query(`SELECT 'C-' || allocation_id FROM allocations WHERE source_id = ''`)[0]
 	h.read(s, recorded)
@@ -103,14 +103,14 @@ func testAllocations(t *testing.T, released string) {
 // journals, and this build's close must become the third.
 func testReopenedMonth(t *testing.T, released string) {
 	s, h := newMarchBooks(t, released), newHistory()
-	const closeMarch, pay = "close 2026-03 --actor=ann", "payments record I1 --date=2026-03-20 --actor=ann"
+	const closeMarch, pay = "close 2015-03 --actor=ann", "payments record I1 --date=2015-03-20 --actor=ann"
 	s.finance(
-		closeMarch, "months reopen 2026-03 --actor=bob --why=first",
+		closeMarch, "months reopen 2015-03 --actor=bob --why=first",
 		pay+" --amount=3.00 --reference=ACH-1",
-		closeMarch, "months reopen 2026-03 --actor=bob --why=second",
+		closeMarch, "months reopen 2015-03 --actor=bob --why=second",
 	)
 	revision := func(n string) string {
-		return s.finance("journal 2026-03 --revision="+n, "journal 2026-03 --detail --revision="+n)
+		return s.finance("journal 2015-03 --revision="+n, "journal 2015-03 --detail --revision="+n)
 	}
 	first, second, months := revision("1"), revision("2"), s.finance("months --reopened")
 	require.NotContains(t, first, "ACH-1")
@@ -129,7 +129,7 @@ func testReopenedMonth(t *testing.T, released string) {
 	if isPrevious(t, released) {
 		s.tree = released
 		require.Equal(t, third, revision("3"))
-		s.finance("close 2026-04 --actor=ann")
+		s.finance("close 2015-04 --actor=ann")
 	}
 }
 
@@ -147,29 +147,29 @@ func testIncrementalCloses(t *testing.T, released string) {
 			require.Equal(t, want, b.finance("journal "+closed+" --detail"), "%s after the close of %s", closed, month)
 		}
 	}
-	b.bill("I1", "2026-03-07", "224.00", append(freightLines(17), "weight,T1,20.00")...)
-	b.nightOf("2026-04-01", 1)
-	closeMonth("2026-03")
-	b.bill("I2", "2026-04-07", "12.00", "freight,T18,12.00")
-	b.nightOf("2026-05-01", 1)
-	closeMonth("2026-04")
-	b.bill("I3", "2026-05-07", "12.00", "freight,T19,12.00")
-	b.nightOf("2026-06-01", 1)
-	b.finance("payments record I1 --amount=204.00 --date=2026-04-20 --reference=ACH-1 --actor=ann")
-	preview := b.finance("journal 2026-05 --detail --preview")
+	b.bill("I1", "2015-03-07", "224.00", append(freightLines(17), "weight,T1,20.00")...)
+	b.nightOf("2015-04-01", 1)
+	closeMonth("2015-03")
+	b.bill("I2", "2015-04-07", "12.00", "freight,T18,12.00")
+	b.nightOf("2015-05-01", 1)
+	closeMonth("2015-04")
+	b.bill("I3", "2015-05-07", "12.00", "freight,T19,12.00")
+	b.nightOf("2015-06-01", 1)
+	b.finance("payments record I1 --amount=204.00 --date=2015-04-20 --reference=ACH-1 --actor=ann")
+	preview := b.finance("journal 2015-05 --detail --preview")
 	require.Regexp(t, `adjustment.*ACH-1`, preview)
 
 	b.switchTo(current)
-	closeMonth("2026-05")
-	require.Equal(t, preview, journals["2026-05"])
-	b.bill("I4", "2026-06-07", "24.00", "freight,T20,12.00", "freight,T2,12.00")
-	b.nightOf("2026-07-01", 1)
-	closeMonth("2026-06")
-	require.Regexp(t, `hold.*12\.00`, journals["2026-06"], "the release has already booked the freight of T2")
+	closeMonth("2015-05")
+	require.Equal(t, preview, journals["2015-05"])
+	b.bill("I4", "2015-06-07", "24.00", "freight,T20,12.00", "freight,T2,12.00")
+	b.nightOf("2015-07-01", 1)
+	closeMonth("2015-06")
+	require.Regexp(t, `hold.*12\.00`, journals["2015-06"], "the release has already booked the freight of T2")
 
 	if isPrevious(t, released) {
 		b.tree = released
-		b.finance("payments record I2 --amount=12.00 --date=2026-07-20 --reference=ACH-2 --actor=ann")
-		closeMonth("2026-07")
+		b.finance("payments record I2 --amount=12.00 --date=2015-07-20 --reference=ACH-2 --actor=ann")
+		closeMonth("2015-07")
 	}
 }

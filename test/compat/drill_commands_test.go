@@ -42,30 +42,30 @@ func (h hosted) one(sql string) string {
 	return rows[0]
 }
 
-// keepBooks reconciles an invoice that overcharges a label, pays it, and closes March 2026.
+// keepBooks reconciles an invoice that overcharges a label, pays it, and closes March 2015.
 func (h hosted) keepBooks(label response) {
-	h.query(`UPDATE labels SET bought_at = '2026-03-02T12:00:00Z' RETURNING ''`)
-	invoice, out := invoiceFor(h.t, "2026-03-09", label), h.t.TempDir()
-	run := "reconcile run --carrier=sim --as-of=2026-03-31 --out=" + out
+	h.query(`UPDATE labels SET bought_at = '2015-03-02T12:00:00Z' RETURNING ''`)
+	invoice, out := invoiceFor(h.t, "2015-03-09", label), h.t.TempDir()
+	run := "reconcile run --carrier=sim --as-of=2015-03-31 --out=" + out
 	nightly := testfile.Temp(h.t, "nightly.yaml", fmt.Sprintf("out: %s\nsources:\n- folder: %s\n", out, filepath.Dir(invoice)))
-	h.waybill(1, run+" --no-store "+invoice, run+" --settle "+invoice, run+" --allow-empty", "reconcile nightly --as-of=2026-03-31 --config="+nightly)
+	h.waybill(1, run+" --no-store "+invoice, run+" --settle "+invoice, run+" --allow-empty", "reconcile nightly --as-of=2015-03-31 --config="+nightly)
 
 	finding, file := h.one(`SELECT finding_id FROM findings WHERE kind = 'over_billed'`), h.one(`SELECT sha256 FROM invoice_files`)
 	for _, decision := range []string{"note", "ack", "reopen", "dispute"} {
 		h.waybill(0, "reconcile findings "+decision+" "+finding+audited)
 	}
 	h.waybill(0, "reconcile files withdraw "+file+audited, "reconcile files restore "+file+audited,
-		"reconcile payments record I1 --amount=3.00 --date=2026-03-20 --reference=ACH1 --actor=ann")
+		"reconcile payments record I1 --amount=3.00 --date=2015-03-20 --reference=ACH1 --actor=ann")
 	h.waybill(0, "reconcile payments reverse "+h.one(`SELECT payment_id::text FROM invoice_payments`)+audited,
-		"reconcile payments opening --carrier=sim --through=2026-03-31"+audited,
-		"reconcile close 2026-03 --preview", "reconcile close 2026-03 --actor=ann")
+		"reconcile payments opening --carrier=sim --through=2015-03-31"+audited,
+		"reconcile close 2015-03 --preview", "reconcile close 2015-03 --actor=ann")
 }
 
 // useFinanceRoutes uses the pools and the evaluations of the finance routes and the console.
 func (h hosted) useFinanceRoutes() {
 	finance := *h.stack
 	finance.key = h.waybill(0, "keys create --caller=finance --scopes=finance:read,finance:write")
-	for _, path := range []string{"/v1/invoices", "/v1/findings", "/v1/months/2026-04?preview=true"} {
+	for _, path := range []string{"/v1/invoices", "/v1/findings", "/v1/months/2015-04?preview=true"} {
 		got := finance.get(h.url + path)
 		require.Equal(h.t, http.StatusOK, got.status, "%s: %s", path, got.body)
 	}
@@ -86,7 +86,7 @@ func (h hosted) useFinanceRoutes() {
 		return string(body)
 	}
 	visit(http.MethodPost, "/sign-in", url.Values{"key": {finance.key}})
-	for _, path := range []string{"/", "/orders", "/invoices", "/months/preview?month=2026-04", "/exports/accruals.csv"} {
+	for _, path := range []string{"/", "/orders", "/invoices", "/months/preview?month=2015-04", "/exports/accruals.csv"} {
 		require.NotContains(h.t, visit(http.MethodGet, path, nil), `name="key"`, "%s asks to sign in", path)
 	}
 }
@@ -103,7 +103,7 @@ func (h hosted) administer() {
 	h.createEndpoint()
 	endpoint := h.one(`SELECT endpoint_id::text FROM webhook_endpoints`)
 	h.waybill(0, "webhooks rotate "+endpoint, "webhooks disable "+endpoint, "webhooks enable "+endpoint,
-		"webhooks redeliver --since=2026-01-01T00:00:00Z "+endpoint, "webhooks test "+endpoint,
+		"webhooks redeliver --since=2015-01-01T00:00:00Z "+endpoint, "webhooks test "+endpoint,
 		"sessions end finance", "keys revoke "+h.one(`SELECT key_id::text FROM api_keys ORDER BY created_at DESC`),
 		"accounts pause sim"+audited, "accounts resume sim"+audited, "intents erase 1"+audited)
 
@@ -140,5 +140,5 @@ func (h hosted) printReports() {
 		"api webhooks list", "api webhooks log "+h.one(`SELECT endpoint_id::text FROM webhook_endpoints`),
 		"worker archive status", "worker archive verify",
 		"reconcile findings list", "reconcile findings show "+h.one(`SELECT finding_id FROM findings`), "reconcile files list",
-		"reconcile invoices", "reconcile payments list", "reconcile disputes", "reconcile months", "reconcile journal 2026-03")
+		"reconcile invoices", "reconcile payments list", "reconcile disputes", "reconcile months", "reconcile journal 2015-03")
 }

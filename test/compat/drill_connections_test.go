@@ -203,7 +203,7 @@ func drillReplica(t *testing.T) {
 
 	for _, h.tree = range []string{previousTree(t), current} {
 		h.printReports()
-		for _, command := range []string{"doctor", "api migrate", "api keys create --caller=shop --scopes=labels:read", "reconcile close 2026-04 --preview"} {
+		for _, command := range []string{"doctor", "api migrate", "api keys create --caller=shop --scopes=labels:read", "reconcile close 2015-04 --preview"} {
 			out, err := h.command(h.tree, "waybill", strings.Fields(command)...).CombinedOutput()
 			require.Error(t, err, command)
 			require.Contains(t, string(out), "read-only", command)

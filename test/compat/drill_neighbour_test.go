@@ -96,11 +96,11 @@ func drillPublication(t *testing.T, n *neighbourhood) {
 	defer func() { _ = subscriber.Close(context.WithoutCancel(t.Context())) }()
 	n.awaitTrue(`EXISTS (SELECT FROM pg_stat_replication)`)
 
-	invoice := invoiceFor(t, "2026-03-09", n.finish(simKind.order(1), http.StatusCreated))
-	testdb.Exec(t, n.db, `UPDATE labels SET bought_at = '2026-03-02T12:00:00Z'`)
+	invoice := invoiceFor(t, "2015-03-09", n.finish(simKind.order(1), http.StatusCreated))
+	testdb.Exec(t, n.db, `UPDATE labels SET bought_at = '2015-03-02T12:00:00Z'`)
 	config := testfile.Temp(t, "nightly.yaml", fmt.Sprintf("out: %s\nsources:\n- folder: %s\n", t.TempDir(), filepath.Dir(invoice)))
 	for range 2 { // The second night replaces the results of the first.
-		n.run(1, "reconcile", "nightly", "--as-of=2026-03-31", "--full", "--config="+config)
+		n.run(1, "reconcile", "nightly", "--as-of=2015-03-31", "--full", "--config="+config)
 	}
 	require.NotEmpty(t, n.query(`SELECT finding_id FROM findings WHERE kind = 'over_billed'`))
 	require.Contains(t, n.doctor(), "ok    replication\n")

@@ -39,7 +39,7 @@ func TestDrillsSmallServer(t *testing.T) {
 	h.keepBooks(label)
 	finance := h.waybill(0, "keys create --caller=reports --scopes=finance:read")
 	nightly := testfile.Temp(t, "nightly.yaml",
-		fmt.Sprintf("out: %s\nsources:\n- folder: %s\n", t.TempDir(), filepath.Dir(invoiceFor(t, "2026-03-09", label))))
+		fmt.Sprintf("out: %s\nsources:\n- folder: %s\n", t.TempDir(), filepath.Dir(invoiceFor(t, "2015-03-09", label))))
 	h.db.Reset() // The test's own connections would count against the limit.
 
 	var done atomic.Bool
@@ -72,14 +72,14 @@ func TestDrillsSmallServer(t *testing.T) {
 	}
 	h.awaitReadiness(http.StatusOK)
 	repeat(1, func() error {
-		run := h.command(current, "waybill", "reconcile", "nightly", "--as-of=2026-03-31", "--config="+nightly)
+		run := h.command(current, "waybill", "reconcile", "nightly", "--as-of=2015-03-31", "--config="+nightly)
 		if out, err := run.CombinedOutput(); err != nil {
 			return fmt.Errorf("the nightly run failed: %w: %s", err, out)
 		}
 		return nil
 	})
 	h.useFinanceRoutes()
-	h.waybill(0, "migrate", "reconcile close 2026-04 --preview", "accounts list")
+	h.waybill(0, "migrate", "reconcile close 2015-04 --preview", "accounts list")
 	require.Contains(t, h.waybill(1, "doctor"), "ok    connections\n")
 	require.NoError(t, stop())
 

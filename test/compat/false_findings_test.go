@@ -17,7 +17,7 @@ import (
 // upsInvoice prints UPS Billing Data. Each line has a tracking number, four codes, a text and an amount.
 func upsInvoice(number, date, total string, lines ...string) (file string) {
 	for _, line := range lines {
-		fields := [250]string{0: "2.1", 2: "1", 3: "US", 4: date, 5: number, 9: "USD", 10: total, 11: "2026-03-02"}
+		fields := [250]string{0: "2.1", 2: "1", 3: "US", 4: date, 5: number, 9: "USD", 10: total, 11: "2015-03-02"}
 		values := strings.Split(line, ",")
 		for i, column := range []int{21, 35, 36, 44, 45, 46, 53} {
 			fields[column-1] = values[i]
@@ -53,15 +53,15 @@ func testFalseFindingsAreTakenBack(t *testing.T, released string) {
 			n+",ADJ,DIN,FSC,FSC,Fuel Surcharge,2.00")
 	}
 	for name, content := range map[string]string{
-		"U1.csv": upsInvoice("U1", "2026-03-07", "83.00", outbound...),
-		"U2.csv": upsInvoice("U2", "2026-03-14", "143.00", later...),
-		"U3.csv": upsInvoice("U3", "2026-03-14", "-10.00", "T6,MIS,GSR,FRT,003,GSR Ground Commercial,-10.00"),
-		"F1.csv": fedexFee("901", "20260306", "1000001"),
-		"F2.csv": fedexFee("902", "20260313", "1000002"),
+		"U1.csv": upsInvoice("U1", "2015-03-07", "83.00", outbound...),
+		"U2.csv": upsInvoice("U2", "2015-03-14", "143.00", later...),
+		"U3.csv": upsInvoice("U3", "2015-03-14", "-10.00", "T6,MIS,GSR,FRT,003,GSR Ground Commercial,-10.00"),
+		"F1.csv": fedexFee("901", "20150306", "1000001"),
+		"F2.csv": fedexFee("902", "20150313", "1000002"),
 	} {
 		require.NoError(t, os.WriteFile(filepath.Join(b.folder, name), []byte(content), 0o600))
 	}
-	b.nightOf("2026-03-31", 1)
+	b.nightOf("2015-03-31", 1)
 	decide := func(action, condition string, count int) {
 		ids := b.query(`SELECT finding_id FROM findings WHERE ` + condition)
 		require.Len(t, ids, count, b.finance("findings list"))
@@ -70,15 +70,15 @@ func testFalseFindingsAreTakenBack(t *testing.T, released string) {
 	decide("dispute", `kind = 'billed_twice' AND tracking_no IN ('T1', 'T3')`, 2)
 	decide("ack", `tracking_no IN ('T2', 'T5') OR kind = 'late_adjustment' AND tracking_no = 'T4'`, 4)
 	decide("write-off", `kind = 'late_adjustment' AND tracking_no = 'T3'`, 1)
-	b.finance("payments record U1 --amount=83.00 --date=2026-03-20 --reference=A --actor=ann", "close 2026-03 --actor=ann")
+	b.finance("payments record U1 --amount=83.00 --date=2015-03-20 --reference=A --actor=ann", "close 2015-03 --actor=ann")
 	writeOff := b.query(`SELECT finding_id FROM findings WHERE written_off_on IS NOT NULL`)[0]
-	recorded := func() string { return b.finance("journal 2026-03 --detail", "payments list") }
+	recorded := func() string { return b.finance("journal 2015-03 --detail", "payments list") }
 	before := recorded()
 	require.NoError(t, os.Remove(filepath.Join(b.folder, "F2.csv")))
 	require.NoError(t, os.Remove(filepath.Join(b.folder, "U3.csv")))
 
 	b.switchTo(current)
-	require.Contains(t, b.nightOf("2026-04-01", 1), "no longer makes 2 claims")
+	require.Contains(t, b.nightOf("2015-04-01", 1), "no longer makes 2 claims")
 	findings := func() []string {
 		return b.query(`SELECT concat_ws(' ', tracking_no, kind, state, hold_cents) FROM findings WHERE state <> 'cleared' ORDER BY 1`)
 	}
@@ -92,9 +92,9 @@ func testFalseFindingsAreTakenBack(t *testing.T, released string) {
 	decide("ack", `state = 'new'`, 1)
 	require.Contains(t, b.finance("disputes to-withdraw"), "T1\t15.00 USD\ttrue\t15.00 USD")
 	decided := findings()
-	b.run(0, "reconcile", "nightly", "--config", b.config, "--as-of=2026-04-02", "--full")
+	b.run(0, "reconcile", "nightly", "--config", b.config, "--as-of=2015-04-02", "--full")
 	require.Equal(t, decided, findings())
-	b.finance("close 2026-04 --actor=ann")
+	b.finance("close 2015-04 --actor=ann")
 	require.Equal(t, before, recorded())
 	held := func(month string) (cents int) {
 		for account, sum := range b.journalSums(month) {
@@ -104,7 +104,7 @@ func testFalseFindingsAreTakenBack(t *testing.T, released string) {
 		}
 		return cents
 	}
-	require.Equal(t, 15_00+11_00+2_00+72_00, held("2026-03"))
-	require.Equal(t, -held("2026-03"), held("2026-04"))
-	require.Equal(t, 72_00, b.journalSums("2026-04")["adjustment fees"])
+	require.Equal(t, 15_00+11_00+2_00+72_00, held("2015-03"))
+	require.Equal(t, -held("2015-03"), held("2015-04"))
+	require.Equal(t, 72_00, b.journalSums("2015-04")["adjustment fees"])
 }

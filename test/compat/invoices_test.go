@@ -31,7 +31,7 @@ func testInvoiceVersionsSurvive(t *testing.T, released string) {
 				args[i] = testfile.Temp(t, arg, testfile.Read(t, filepath.Join(samples, arg)))
 			}
 		}
-		return s.run(status, "reconcile", append([]string{"run", "--carrier", name, "--as-of=2026-03-31", "--out", t.TempDir()}, args...)...)
+		return s.run(status, "reconcile", append([]string{"run", "--carrier", name, "--as-of=2015-03-31", "--out", t.TempDir()}, args...)...)
 	}
 	acme := strings.Fields("acme-good.csv acme-changed.csv acme-part-1.csv acme-part-2-and-3.csv wallet-map.yaml")
 	night(1, "acme", "acme-good.csv")
@@ -41,7 +41,7 @@ func testInvoiceVersionsSurvive(t *testing.T, released string) {
 	night(1, "ups", "ups-correction.csv")
 	cheaper := testfile.Temp(t, "b.csv", strings.NewReplacer("950.00", "1.00", "982.50", "33.50").Replace(testfile.Read(t, filepath.Join(samples, "ups-correction.csv"))))
 	conflict := func() {
-		s.run(3, "reconcile", "run", "--carrier=ups", "--as-of=2026-03-31", "--out", t.TempDir(), cheaper)
+		s.run(3, "reconcile", "run", "--carrier=ups", "--as-of=2015-03-31", "--out", t.TempDir(), cheaper)
 	}
 	conflict()
 	night(1, "easypost", "easypost-recharge.csv")
@@ -109,21 +109,21 @@ func testInvoicesAndDecisionsSurvive(t *testing.T, released string) {
 func testDisputesSurvive(t *testing.T, released string) {
 	s := newStack(t, released, startSimulator(t, simKind).carriersFile)
 	run := func(status int, name, rows string) {
-		s.run(status, "reconcile", "run", "--carrier=acme", "--as-of=2026-03-31", "--out", t.TempDir(), testfile.Temp(t, name, invoiceHeader+rows))
+		s.run(status, "reconcile", "run", "--carrier=acme", "--as-of=2015-03-31", "--out", t.TempDir(), testfile.Temp(t, name, invoiceHeader+rows))
 	}
 	states := func() []string {
 		return s.query(`SELECT tracking_no || ' ' || state FROM findings WHERE kind = 'billed_no_label' ORDER BY 1`)
 	}
-	run(1, "first.csv", "I1,2026-03-09,acme,A1,USD,1,freight,T1,14.00,24.00\nI1,2026-03-09,acme,A1,USD,2,freight,T2,10.00,24.00\n")
+	run(1, "first.csv", "I1,2015-03-09,acme,A1,USD,1,freight,T1,14.00,24.00\nI1,2015-03-09,acme,A1,USD,2,freight,T2,10.00,24.00\n")
 	s.run(0, "reconcile", append([]string{"findings", "dispute", "--actor=ann", "--why=claim"}, s.query(`SELECT finding_id FROM findings`)...)...)
-	run(3, "second.csv", "I1,2026-03-09,acme,A1,USD,2,freight,T2,10.00,10.00\n")
+	run(3, "second.csv", "I1,2015-03-09,acme,A1,USD,2,freight,T2,10.00,10.00\n")
 	require.Equal(t, []string{"T1 cleared", "T2 disputed"}, states())
 
 	s.switchTo(current)
 	require.Contains(t, s.run(0, "reconcile", "disputes"), "acme\tUSD\t1\t10.00\t10.00\t")
 	s.run(0, "reconcile", "files", "withdraw", "second.csv", "--why=a draft")
 	require.Equal(t, []string{"T1 disputed", "T2 disputed"}, states())
-	require.Regexp(t, `held +0.00 +0.00 +24.00 +24.00`, s.run(0, "reconcile", "close", "2026-03"))
+	require.Regexp(t, `held +0.00 +0.00 +24.00 +24.00`, s.run(0, "reconcile", "close", "2015-03"))
 }
 
 func testNightlyCheckpoint(t *testing.T, released string) {
@@ -195,23 +195,23 @@ func testPaymentsAndClosedMonth(t *testing.T, released string) {
 	s.restart(released)
 	label := s.finish(simKind.order(1), http.StatusCreated)
 	s.stop()
-	s.query(`UPDATE labels SET bought_at = '2026-03-02T12:00:00Z' RETURNING ''`)
-	invoice := invoiceFor(t, "2026-03-09", label)
+	s.query(`UPDATE labels SET bought_at = '2015-03-02T12:00:00Z' RETURNING ''`)
+	invoice := invoiceFor(t, "2015-03-09", label)
 	reconcile := func(status int) {
-		s.run(status, "reconcile", "run", "--carrier=sim", "--as-of=2026-03-31", "--out", t.TempDir(), invoice)
+		s.run(status, "reconcile", "run", "--carrier=sim", "--as-of=2015-03-31", "--out", t.TempDir(), invoice)
 	}
 	pay := func(amount, reference string) {
-		s.run(0, "reconcile", "payments", "record", "I1", "--amount", amount, "--date=2026-03-20", "--reference", reference, "--actor=ann")
+		s.run(0, "reconcile", "payments", "record", "I1", "--amount", amount, "--date=2015-03-20", "--reference", reference, "--actor=ann")
 	}
 	books := func() (reports []string) {
-		for _, command := range []string{"journal 2026-03", "months", "payments list", "invoices"} {
+		for _, command := range []string{"journal 2015-03", "months", "payments list", "invoices"} {
 			reports = append(reports, s.run(0, "reconcile", strings.Fields(command)...))
 		}
 		return reports
 	}
 	reconcile(1)
 	pay("3.00", "ACH 1")
-	s.run(0, "reconcile", "close", "2026-03", "--actor=ann")
+	s.run(0, "reconcile", "close", "2015-03", "--actor=ann")
 	before := books()
 	require.Regexp(t, `payment.*3\.00`, before[0])
 	require.Regexp(t, `hold.*10\.00`, before[0])
@@ -223,13 +223,13 @@ func testPaymentsAndClosedMonth(t *testing.T, released string) {
 	require.Equal(t, before, books(), "repeating the run and the payment changes nothing")
 
 	if !includes(t, released, "e7ae5a9f") {
-		out, err := s.command(released, "reconcile", "close", "2026-04", "--actor=ann").CombinedOutput()
+		out, err := s.command(released, "reconcile", "close", "2015-04", "--actor=ann").CombinedOutput()
 		require.Error(t, err, "an outdated program cannot close a month")
 		require.Contains(t, string(out), "journal_entries")
 		require.Equal(t, before, books())
 	}
 
 	pay("1.00", "ACH 2")
-	require.Regexp(t, `cash +-3.00 +-1.00 +0.00 +-4.00`, s.run(0, "reconcile", "close", "2026-04", "--actor=ann"))
+	require.Regexp(t, `cash +-3.00 +-1.00 +0.00 +-4.00`, s.run(0, "reconcile", "close", "2015-04", "--actor=ann"))
 	require.Equal(t, before[0], books()[0], "the closed month's journal")
 }

@@ -40,7 +40,7 @@ func (b reviewedBooks) bill(number, date, total string, lines ...string) {
 
 func (b reviewedBooks) night(status int) string {
 	b.t.Helper()
-	return b.nightOf("2026-03-15", status)
+	return b.nightOf("2015-03-15", status)
 }
 
 func (b reviewedBooks) nightOf(date string, status int) string {
@@ -50,9 +50,9 @@ func (b reviewedBooks) nightOf(date string, status int) string {
 
 // testOpeningPaymentStaysPaid upgrades an invoice that was marked as paid while 4.00 of it was withheld.
 func testOpeningPaymentStaysPaid(t *testing.T, released string) {
-	const opening = "payments opening --carrier=usps --through=2026-03-31 --why=paid --actor=ann"
+	const opening = "payments opening --carrier=usps --through=2015-03-31 --why=paid --actor=ann"
 	b := newReviewedBooks(t, released)
-	b.bill("I1", "2026-03-07", "16.00", "freight,T1,16.00")
+	b.bill("I1", "2015-03-07", "16.00", "freight,T1,16.00")
 	b.night(1)
 	b.finance(opening)
 	b.switchTo(current)
@@ -75,13 +75,13 @@ func testReviewAfterUpgrade(t *testing.T, released string) {
 		for n, kind := range []string{"weight", "area", "residential", "address_correction", "adjustment"} {
 			lines = append(lines, fmt.Sprintf("%s,T%d,1.00", kind, 10*i+n+1))
 		}
-		b.bill(number, "2026-03-07", "125.00", lines...)
+		b.bill(number, "2015-03-07", "125.00", lines...)
 	}
-	b.bill("AGAIN", "2026-03-14", "49.00", "weight,T1,1.00", "address_correction,T9,24.00", "address_correction,T9,24.00")
+	b.bill("AGAIN", "2015-03-14", "49.00", "weight,T1,1.00", "address_correction,T9,24.00", "address_correction,T9,24.00")
 	b.night(1)
 	b.finance("findings dispute --actor=ann --why=twice "+b.query(`SELECT finding_id FROM findings`)[0],
-		"payments record PAID --amount=125.00 --date=2026-03-14 --reference=A --actor=ann",
-		"payments record AGAIN --amount=49.00 --date=2026-03-14 --reference=B --actor=ann")
+		"payments record PAID --amount=125.00 --date=2015-03-14 --reference=A --actor=ann",
+		"payments record AGAIN --amount=49.00 --date=2015-03-14 --reference=B --actor=ann")
 	b.switchTo(current)
 	b.night(1)
 	require.ElementsMatch(t, []string{"AGAIN late_adjustment disputed 4800", "AGAIN possible_duplicate_line new 100", "OPEN small_differences new 500"},
@@ -93,7 +93,7 @@ func testMisreadFileIsRequested(t *testing.T, released string) {
 	b := newReviewedBooks(t, released)
 	path := filepath.Join(b.folder, "eps.csv")
 	export := []byte("EPS Account #,EPS Transaction ID,Transaction Amount,Transaction Date,Transaction Type,PIC,Postage\n" +
-		"1,501,24.00,2026-03-02,PURCHASE,T1,12.00\n1,501,24.00,2026-03-02,PURCHASE,T2,12.00\n")
+		"1,501,24.00,2015-03-02,PURCHASE,T1,12.00\n1,501,24.00,2015-03-02,PURCHASE,T2,12.00\n")
 	require.NoError(t, os.WriteFile(path, export, 0o600))
 	b.night(1)
 	require.NoError(t, os.Remove(path))
@@ -108,8 +108,8 @@ func testMisreadFileIsRequested(t *testing.T, released string) {
 // their findings, credit the dispute, and recognise a new repeat of a charge that the release has stored.
 func testRepeatedCharges(t *testing.T, released string) {
 	b := newReviewedBooks(t, released)
-	b.bill("I1", "2026-03-07", "244.00", append(freightLines(20), "weight,T1,1.00", "weight,T2,1.00", "weight,T3,1.00", "weight,T4,1.00")...)
-	b.bill("I2", "2026-03-14", "3.00", "weight,T1,1.00", "weight,T2,1.00", "weight,T3,1.00")
+	b.bill("I1", "2015-03-07", "244.00", append(freightLines(20), "weight,T1,1.00", "weight,T2,1.00", "weight,T3,1.00", "weight,T4,1.00")...)
+	b.bill("I2", "2015-03-14", "3.00", "weight,T1,1.00", "weight,T2,1.00", "weight,T3,1.00")
 	b.night(1)
 	decide := func(command, parcel string) {
 		ids := b.query(`SELECT finding_id FROM findings WHERE kind = 'possible_duplicate_line' AND tracking_no = $1`, parcel)
@@ -130,9 +130,9 @@ func testRepeatedCharges(t *testing.T, released string) {
 	b.night(1)
 	require.Equal(t, before, books(), "after a full evaluation")
 
-	b.bill("I3", "2026-03-15", "1.00", "weight,T4,1.00")
+	b.bill("I3", "2015-03-15", "1.00", "weight,T4,1.00")
 	require.Contains(t, b.night(1), " 245.00 to pay, 3.00 withheld")
-	decide("credits record --amount=1.00 --date=2026-03-15 --reference=CR-1", "T2")
+	decide("credits record --amount=1.00 --date=2015-03-15 --reference=CR-1", "T2")
 	decide("findings ack", "T3")
 	decide("findings dispute", "T4")
 	require.Contains(t, b.night(0), " 246.00 to pay, 1.00 withheld")

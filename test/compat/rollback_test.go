@@ -27,13 +27,13 @@ func testNightlyRunAfterRollback(t *testing.T, released string) {
 	rules := example("finance/reconcile.md", "carriers") + "  sim:" + strings.ReplaceAll("\n"+example("operators/upgrading.md", "tolerances"), "\n", "\n    ")
 	require.NoError(t, os.WriteFile(b.config, []byte(testfile.Read(t, b.config)+"rules: "+testfile.Temp(t, "rules.yaml", rules)+"\n"), 0o600))
 
-	b.bill("I1", "2026-03-07", "262.00", append(freightLines(20), "weight,T1,1.00", "weight,T2,1.00", "weight,T3,20.00")...)
-	b.bill("I2", "2026-03-14", "2.00", "weight,T1,1.00", "weight,T2,1.00")
+	b.bill("I1", "2015-03-07", "262.00", append(freightLines(20), "weight,T1,1.00", "weight,T2,1.00", "weight,T3,20.00")...)
+	b.bill("I2", "2015-03-14", "2.00", "weight,T1,1.00", "weight,T2,1.00")
 	b.night(1)
 	b.finance("findings dispute --actor=ann --why=wrong "+strings.Join(b.query(`SELECT finding_id FROM findings WHERE tracking_no IN ('T2', 'T3', '')`), " "),
-		"payments record I1 --amount=242.00 --date=2026-03-14 --reference=A --actor=ann", "close 2026-03 --actor=ann")
+		"payments record I1 --amount=242.00 --date=2015-03-14 --reference=A --actor=ann", "close 2015-03 --actor=ann")
 	require.Contains(t, b.night(1), " 0.00 to pay, 22.00 withheld")
-	books := func() string { return b.finance("payments list", "journal 2026-03 --detail") }
+	books := func() string { return b.finance("payments list", "journal 2015-03 --detail") }
 	findings := func() []string {
 		return b.query(`SELECT concat_ws(' ', tracking_no, state, hold_cents) FROM findings WHERE state <> 'cleared' AND hold_cents > 0 ORDER BY 1`)
 	}

@@ -163,7 +163,7 @@ func TestWebhookCommands(t *testing.T) {
 		defer l.mu.Unlock()
 		return len(l.heard[event]) == 2
 	})
-	s.operate("webhooks", "redeliver", id, "--since", "2026-01-01T00:00:00Z")
+	s.operate("webhooks", "redeliver", id, "--since", "2015-01-01T00:00:00Z")
 	s.operate("webhooks", "disable", id)
 	require.Contains(t, s.operate("webhooks", "list"), "disabled 2")
 	s.operate("webhooks", "enable", id)

@@ -15,14 +15,14 @@ type operation struct {
 
 // Two labels cost 6.00 each. I1 overcharges the first by 10.00, and C1 refunds that without naming the label.
 const marchInvoices = `invoice_no,account,carrier,invoice_date,currency,line_no,kind,tracking_no,amount,invoice_total
-I1,A-1,ground,2026-03-09,USD,1,freight,T1,16.00,23.00
-I1,A-1,ground,2026-03-09,USD,2,freight,T2,6.00,23.00
-I1,A-1,ground,2026-03-09,USD,3,address_correction,T2,1.00,23.00
-C1,A-1,ground,2026-03-16,USD,1,adjustment,,-10.00,-10.00
+I1,A-1,ground,2015-03-09,USD,1,freight,T1,16.00,23.00
+I1,A-1,ground,2015-03-09,USD,2,freight,T2,6.00,23.00
+I1,A-1,ground,2015-03-09,USD,3,address_correction,T2,1.00,23.00
+C1,A-1,ground,2015-03-16,USD,1,adjustment,,-10.00,-10.00
 `
 
 const doubleCharge = `invoice_no,account,carrier,invoice_date,currency,line_no,kind,tracking_no,amount,invoice_total
-I2,A-1,ground,2026-03-23,USD,1,freight,T2,6.00,6.00
+I2,A-1,ground,2015-03-23,USD,1,freight,T2,6.00,6.00
 `
 
 var financeOperations = []operation{
@@ -147,9 +147,9 @@ var financeOperations = []operation{
 	},
 	{
 		name: "record a credit", stores: "allocation 40",
-		command: `reconcile credits record <correction> --amount 0.40 --date 2026-03-20 --reference R`,
-		api:     `PUT /findings/<correction>/credits {"amount_cents": 40, "credited_on": "2026-03-20", "reference": "R", "actor": "ann", "why": "credited by the carrier"}`,
-		console: `POST /findings/<correction> amount=0.40&date=2026-03-20&reference=R`,
+		command: `reconcile credits record <correction> --amount 0.40 --date 2015-03-20 --reference R`,
+		api:     `PUT /findings/<correction>/credits {"amount_cents": 40, "credited_on": "2015-03-20", "reference": "R", "actor": "ann", "why": "credited by the carrier"}`,
+		console: `POST /findings/<correction> amount=0.40&date=2015-03-20&reference=R`,
 	},
 	{
 		name: "dispute a line", stores: "disputed holds 600",
@@ -159,15 +159,15 @@ var financeOperations = []operation{
 	},
 	{
 		name: "pay too much", refused: true, says: `6.00 USD`,
-		command: `reconcile payments record I1 --carrier ground --amount 70 --reference T1 --date 2026-03-20 --why w`,
-		api:     `PUT /invoices/<invoice>/payments {"amount_cents": 7000, "reference": "T1", "paid_on": "2026-03-20", "actor": "ann", "why": "w"}`,
-		console: `POST /invoices/<invoice> amount=70&reference=T1&date=2026-03-20&why=w`,
+		command: `reconcile payments record I1 --carrier ground --amount 70 --reference T1 --date 2015-03-20 --why w`,
+		api:     `PUT /invoices/<invoice>/payments {"amount_cents": 7000, "reference": "T1", "paid_on": "2015-03-20", "actor": "ann", "why": "w"}`,
+		console: `POST /invoices/<invoice> amount=70&reference=T1&date=2015-03-20&why=w`,
 	},
 	{
 		name: "pay", stores: "payment 600 T1",
-		command: `reconcile payments record I1 --carrier ground --amount 6 --reference T1 --date 2026-03-20 --why w`,
-		api:     `PUT /invoices/<invoice>/payments {"amount_cents": 600, "reference": "T1", "paid_on": "2026-03-20", "actor": "ann", "why": "w"}`,
-		console: `POST /invoices/<invoice> amount=6&reference=T1&date=2026-03-20&why=w`,
+		command: `reconcile payments record I1 --carrier ground --amount 6 --reference T1 --date 2015-03-20 --why w`,
+		api:     `PUT /invoices/<invoice>/payments {"amount_cents": 600, "reference": "T1", "paid_on": "2015-03-20", "actor": "ann", "why": "w"}`,
+		console: `POST /invoices/<invoice> amount=6&reference=T1&date=2015-03-20&why=w`,
 	},
 	{
 		name: "reverse a payment", stores: "payment -600 T1 <2000>",
@@ -182,20 +182,20 @@ var financeOperations = []operation{
 	},
 	{
 		name: "close from an old preview", refused: true, says: `changed after the preview`,
-		api:     `PUT /months/2026-03/close {"digest": "0", "actor": "ann", "why": "w"}`,
-		console: `POST /months/2026-03 confirm=1&seen=0`,
+		api:     `PUT /months/2015-03/close {"digest": "0", "actor": "ann", "why": "w"}`,
+		console: `POST /months/2015-03 confirm=1&seen=0`,
 	},
 	{
 		name: "close a month", stores: "month.close",
-		command: `reconcile close 2026-03 --why w`,
-		api:     `PUT /months/2026-03/close {"digest": "<digest>", "actor": "ann", "why": "w"}`,
-		console: `POST /months/2026-03 confirm=1&seen=<digest>&why=w`,
+		command: `reconcile close 2015-03 --why w`,
+		api:     `PUT /months/2015-03/close {"digest": "<digest>", "actor": "ann", "why": "w"}`,
+		console: `POST /months/2015-03 confirm=1&seen=<digest>&why=w`,
 	},
 	{
 		name: "reopen a month", stores: "month.reopen",
-		command: `reconcile months reopen 2026-03 --why w`,
-		api:     `PUT /months/2026-03/reopening {"revision": 1, "actor": "ann", "why": "w"}`,
-		console: `POST /months/2026-03/reopen revision=1&why=w`,
+		command: `reconcile months reopen 2015-03 --why w`,
+		api:     `PUT /months/2015-03/reopening {"revision": 1, "actor": "ann", "why": "w"}`,
+		console: `POST /months/2015-03/reopen revision=1&why=w`,
 	},
 	{
 		name: "import a double charge", stores: "billed_twice",
@@ -331,7 +331,7 @@ var orderOperations = []operation{
 	},
 	{
 		name: "redeliver to a disabled endpoint", refused: true, says: `disabled`,
-		command: `webhooks redeliver <endpoint> --since 2026-01-01T00:00:00Z`,
+		command: `webhooks redeliver <endpoint> --since 2015-01-01T00:00:00Z`,
 		console: `POST /webhooks/<endpoint>/undelivered`,
 	},
 	{
@@ -341,7 +341,7 @@ var orderOperations = []operation{
 	},
 	{
 		name: "begin a recovery", says: `the rest of --why is not stored`,
-		command: `recovery begin --lost-since 2026-01-01T00:00:00Z --actor ann --why <2000>`,
+		command: `recovery begin --lost-since 2015-01-01T00:00:00Z --actor ann --why <2000>`,
 	},
 	{
 		name: "declare orders repeated", says: `New orders of shop are now bought at once`, stores: "recovery.repeated",

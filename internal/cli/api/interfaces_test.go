@@ -22,7 +22,7 @@ func TestInterfacesAgree(t *testing.T) {
 		boughtAt   string
 		interfaces []string
 	}{
-		"Finance": {financeOperations, "2026-03-02", []string{"command", "api", "console"}},
+		"Finance": {financeOperations, "2015-03-02", []string{"command", "api", "console"}},
 		"Orders":  {orderOperations, "now", []string{"command", "api", "console", "grpc"}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -100,7 +100,7 @@ func (s *site) withOrders(boughtAt string) *site {
 	s.write("march.csv", marchInvoices)
 	s.write("reconcile.yaml", "{out: nights, sources: [{folder: ., match: none}]}")
 	s.write("twice.csv", doubleCharge)
-	s.write("payments.csv", "invoice_no,amount,date,reference\nI1,5.00,2026-03-21,T2\n")
+	s.write("payments.csv", "invoice_no,amount,date,reference\nI1,5.00,2015-03-21,T2\n")
 	return s
 }
 
@@ -140,7 +140,7 @@ func (s *site) expand(text string) string {
 		case "credit":
 			return read(s.api, "GET /credits", `"credit_id":"(.+?)"`)
 		case "digest":
-			return read(s.api, "GET /months/2026-03?preview=true", `"digest":"(.+?)"`)
+			return read(s.api, "GET /months/2015-03?preview=true", `"digest":"(.+?)"`)
 		case "shipped":
 			return read(s.api, "GET /manifest-groups", `"ship_date":"(.+?)"`)
 		case "group":

@@ -22,7 +22,7 @@ import (
 // listPaths returns the GET routes of the API and the console that read more than one record.
 func listPaths(t *testing.T) []string {
 	t.Helper()
-	paths := []string{"/v1/intents?state=purchased", "/console/months/preview?month=2026-03", "/v1/manifests/" + uuid.NewString(), "/console/"}
+	paths := []string{"/v1/intents?state=purchased", "/console/months/preview?month=2015-03", "/v1/manifests/" + uuid.NewString(), "/console/"}
 	var contract struct {
 		Paths map[string]map[string]any `json:"paths"`
 	}

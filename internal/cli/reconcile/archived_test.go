@@ -43,7 +43,7 @@ func month(t *testing.T, seed uint64, archiving bool) (steps []string) {
 	b.exec(`SELECT setval(pg_get_serial_sequence('invoices', 'invoice_id'), 1, false)`)
 	files := append(arrivingFiles(b, chance), sample(t, "fedex-download.zip"), sample(t, "ups-summary.csv"))
 	// Archiving a label that a checkpoint has yet to see would make the next night a full one.
-	b.exec(`UPDATE label_intents SET finished_at = now() WHERE label_id IN (SELECT label_id FROM labels WHERE greatest(bought_at, voided_at) > '2026-03-03Z')`)
+	b.exec(`UPDATE label_intents SET finished_at = now() WHERE label_id IN (SELECT label_id FROM labels WHERE greatest(bought_at, voided_at) > '2015-03-03Z')`)
 	chance.Shuffle(len(files), func(i, j int) { files[i], files[j] = files[j], files[i] })
 	config, archiver := b.nightlyConfig("skip: [dhl, shipengine]"), archivetest.New(t, b.pool, t.TempDir())
 	step := func(text string) {
@@ -57,7 +57,7 @@ func month(t *testing.T, seed uint64, archiving bool) (steps []string) {
 		text := testdb.Value[string](t, b.pool, `SELECT coalesce(string_agg(f::text, E'\n' ORDER BY finding_id), '') FROM findings AS f`)
 		for _, name := range []string{"sim", "acme", "usps", "easypost", "fedex", "ups"} {
 			for _, file := range []string{report.InvoicesName, report.AccrualsName, report.ExceptionsName} {
-				text += b.reported(fmt.Sprintf("2026-03-%02d/%s/%s", day, name, file))
+				text += b.reported(fmt.Sprintf("2015-03-%02d/%s/%s", day, name, file))
 			}
 		}
 		step(fmt.Sprint(got.status, text))
@@ -75,7 +75,7 @@ func month(t *testing.T, seed uint64, archiving bool) (steps []string) {
 	}
 	night(30)
 	night(31, "--full")
-	step(b.must("close", "2026-03") + b.must("journal", "2026-03"))
+	step(b.must("close", "2015-03") + b.must("journal", "2015-03"))
 	invoices, err := store.New(b.pool).AllInvoices(t.Context(), store.InvoiceFilter{})
 	require.NoError(t, err)
 	for _, i := range invoices {
@@ -97,7 +97,7 @@ func TestLateChargeMatchesAnArchivedLabel(t *testing.T) {
 	for n := 1; n <= 3; n++ {
 		b.buy(label{n: n, cents: 1000})
 	}
-	b.bill("I1", "2026-03-05", "freight 1 10.00", "freight 2 10.00")
+	b.bill("I1", "2015-03-05", "freight 1 10.00", "freight 2 10.00")
 	config, folder := b.nightlyConfig(""), t.TempDir()
 	require.Equal(t, exitClean, b.nightly(config, 6).status)
 	require.Equal(t, 5, archivetest.Run(t, archivetest.New(t, b.pool, folder)))
@@ -105,9 +105,9 @@ func TestLateChargeMatchesAnArchivedLabel(t *testing.T) {
 
 	away := folder + ".away"
 	require.NoError(t, os.Rename(folder, away))
-	b.bill("I2", "2026-03-07", "freight 3 10.00")
+	b.bill("I2", "2015-03-07", "freight 3 10.00")
 	require.Equal(t, exitClean, b.nightly(config, 8).status, "the compact record matches a first charge")
-	b.bill("I3", "2026-03-09", "freight 1 10.00")
+	b.bill("I3", "2015-03-09", "freight 1 10.00")
 	got := b.nightly(config, 10)
 	require.Equal(t, 4, got.status, "without the earlier lines, the duplicate would be approved")
 	require.Contains(t, got.stdout+got.stderr, "the archive is unavailable")
@@ -173,9 +173,9 @@ func TestEnginesCountOneCopyOfAnArchivedInvoice(t *testing.T) {
 		return archivedCharges(t, folder)
 	}
 	want := map[string]int64{tracking(1): 1000, tracking(2): 1000}
-	b.bill("I1", "2026-03-05", "freight 1 10.00", "freight 2 10.00")
+	b.bill("I1", "2015-03-05", "freight 1 10.00", "freight 2 10.00")
 	require.Equal(t, want, night())
-	b.bill("I1", "2026-03-05", "freight 2 10.00", "freight 1 10.00")
+	b.bill("I1", "2015-03-05", "freight 2 10.00", "freight 1 10.00")
 	require.Equal(t, want, night(), "the lines are renumbered")
 	require.Zero(t, b.count("invoice_lines"))
 
@@ -199,7 +199,7 @@ func TestReusedLabelIDMatchesByDate(t *testing.T) {
 					number+","+date+",sim,SIM-1,USD,1,freight,"+trackingNo+",8.40,8.40,C1\n")
 			}
 			b.buy(label{n: 1, boughtAt: bought.AddDate(0, 0, -150)})
-			bill("I1", "2025-10-06", tracking(1))
+			bill("I1", "2014-10-06", tracking(1))
 			config := b.nightlyConfig("")
 			require.Equal(t, exitClean, b.nightly(config, 2).status)
 			if archiving {
@@ -208,7 +208,7 @@ func TestReusedLabelIDMatchesByDate(t *testing.T) {
 			b.exec(`UPDATE labels SET carrier_label_id = carrier_label_id || '~' || label_id`)
 			b.buy(label{n: 2, boughtAt: bought.AddDate(0, 0, 4)})
 			b.exec(`UPDATE labels SET carrier_label_id = 'C1' WHERE carrier_label_id = 'C2'`)
-			bill("I2", "2026-03-08", "")
+			bill("I2", "2015-03-08", "")
 			for _, args := range [][]string{nil, {"--full"}} {
 				require.Equal(t, exitClean, b.nightly(config, 31, args...).status)
 				require.Zero(t, b.count("findings"))

@@ -79,23 +79,23 @@ func TestDisputesRunToTheirEnd(t *testing.T) {
 		b.buy(label{n: n, cents: 1000})
 	}
 	config := b.nightlyConfig("")
-	b.bill("I1", "2026-03-09", "freight 1 14.00", "freight 2 10.00", "freight 3 10.00", "freight NOTOURS 25.00")
-	b.bill("I2", "2026-03-16", "weight 2 7.00", "freight 3 10.00")
+	b.bill("I1", "2015-03-09", "freight 1 14.00", "freight 2 10.00", "freight 3 10.00", "freight NOTOURS 25.00")
+	b.bill("I2", "2015-03-16", "weight 2 7.00", "freight 3 10.00")
 	b.nightly(config, 16)
-	require.Contains(t, b.reported("2026-03-16/sim/report.html"), "Left out: 3 findings for 36.00 USD: not marked as disputed yet.")
+	require.Contains(t, b.reported("2015-03-16/sim/report.html"), "Left out: 3 findings for 36.00 USD: not marked as disputed yet.")
 	twice, over := b.findingID("billed_twice"), b.findingID("over_billed")
 	b.must("findings", "dispute", twice, over, b.findingID("late_adjustment"), b.findingID("billed_no_label"), "--why=claim 4711")
 	b.exec(`UPDATE findings SET disputed_on = disputed_on - 45 WHERE finding_id = $1`, twice)
 	require.Equal(t, "sim\tUSD\t4\t46.00\t36.00\t10.00\t0.00\t0.00\t0.00\t0.00\n", b.must("disputes"))
 	b.nightly(config, 17)
-	require.Len(t, b.table("2026-03-17/sim/disputes-sim-SIM-1.csv"), 4, "whatever is disputed is claimed")
-	b.must("payments", "record", "I1", "--amount=30.00", "--reference=bank-1", "--date=2026-03-17")
+	require.Len(t, b.table("2015-03-17/sim/disputes-sim-SIM-1.csv"), 4, "whatever is disputed is claimed")
+	b.must("payments", "record", "I1", "--amount=30.00", "--reference=bank-1", "--date=2015-03-17")
 
-	b.bill("I3", "2026-03-23", "adjustment 1 -4.00", "weight 2 -7.00", "adjustment 3 -6.00", "freight NOTOURS -25.00")
+	b.bill("I3", "2015-03-23", "adjustment 1 -4.00", "weight 2 -7.00", "adjustment 3 -6.00", "freight NOTOURS -25.00")
 	require.Equal(t, exitClean, b.nightly(config, 23).status)
 	require.Equal(t, []string{"59.00 0.00 0.00", "13.00 4.00 0.00", "-42.00 0.00 0.00"},
-		b.columns(b.reported("2026-03-23/sim/invoices.csv"), "pay", "hold", "to_pay"))
-	require.Equal(t, []string{"4.00 6.00"}, b.columns(b.reported("2026-03-23/sim/disputes-sim-SIM-1.csv"), "amount_claimed", "credited"))
+		b.columns(b.reported("2015-03-23/sim/invoices.csv"), "pay", "hold", "to_pay"))
+	require.Equal(t, []string{"4.00 6.00"}, b.columns(b.reported("2015-03-23/sim/disputes-sim-SIM-1.csv"), "amount_claimed", "credited"))
 	require.Contains(t, b.must("findings", "show", twice), "dispute_status partly_credited")
 	require.Regexp(t, `(?s)state +cleared.*dispute_status credited.*cleared by reconcile: credited by the carrier`, b.must("findings", "show", over))
 	require.Equal(t, "sim\tUSD\t1\t4.00\t0.00\t4.00\t0.00\t0.00\t42.00\t0.00\n", b.must("disputes"))
@@ -107,7 +107,7 @@ func TestDisputesRunToTheirEnd(t *testing.T) {
 	b.must("findings", "write-off", twice, "--why=refused twice")
 	require.Equal(t, "sim\tUSD\t0\t0.00\t0.00\t0.00\t0.00\t0.00\t42.00\t4.00\n", b.must("disputes"))
 	require.Equal(t, []string{"I3 0.00 0.00", "I2 0.00 4.00", "I1 0.00 0.00"}, b.owed())
-	require.Regexp(t, `freight .* 30.00\n +write_offs .* 4.00\n +cash .* -30.00\n +payable .* -4.00\n`, b.must("close", "2026-03"))
+	require.Regexp(t, `freight .* 30.00\n +write_offs .* 4.00\n +cash .* -30.00\n +payable .* -4.00\n`, b.must("close", "2015-03"))
 }
 
 func TestTaxAndFeesOfAWholeInvoice(t *testing.T) {
@@ -116,19 +116,19 @@ func TestTaxAndFeesOfAWholeInvoice(t *testing.T) {
 	b.buy(label{n: 1, cents: 10_000})
 	b.buy(label{n: 2, cents: 10_000})
 	config := b.nightlyConfig("")
-	b.bill("VAT", "2026-03-09", "freight 1 100.00", "freight 2 150.00", "invoice_level - 50.00", "tax - 60.00")
-	b.bill("BIG", "2026-03-10", "invoice_level - 5000.00", "invoice_level - 30.00")
-	b.bill("SPLIT", "2026-03-11", "invoice_level - 200.00", "invoice_level 1 200.00")
-	b.bill("TAX", "2026-03-12", "tax - 900.00")
+	b.bill("VAT", "2015-03-09", "freight 1 100.00", "freight 2 150.00", "invoice_level - 50.00", "tax - 60.00")
+	b.bill("BIG", "2015-03-10", "invoice_level - 5000.00", "invoice_level - 30.00")
+	b.bill("SPLIT", "2015-03-11", "invoice_level - 200.00", "invoice_level 1 200.00")
+	b.bill("TAX", "2015-03-12", "tax - 900.00")
 	for night := 12; night <= 13; night++ { // The second night has the invoices' sums from the checkpoint.
 		b.nightly(config, night)
 		require.Equal(t, []string{"TAX 900.00 0.00", "SPLIT 400.00 0.00", "BIG 5000.00 30.00", "VAT 60.00 300.00"}, b.owed())
 		b.decide("dispute", b.findingID("over_billed"))
 	}
-	require.Equal(t, []string{"60.00 10.00"}, b.columns(b.reported("2026-03-13/sim/disputes-sim-SIM-1.csv"), "amount_claimed", "tax"))
+	require.Equal(t, []string{"60.00 10.00"}, b.columns(b.reported("2015-03-13/sim/disputes-sim-SIM-1.csv"), "amount_claimed", "tax"))
 
-	b.bill("CN1", "2026-03-16", "adjustment 2 -20.00", "tax - -4.00")
-	b.bill("CN2", "2026-03-17", "invoice_level - -5000.00")
+	b.bill("CN1", "2015-03-16", "adjustment 2 -20.00", "tax - -4.00")
+	b.bill("CN2", "2015-03-17", "invoice_level - -5000.00")
 	b.nightly(config, 17)
 	require.Equal(t, []string{"CN2 0.00 0.00", "CN1 0.00 0.00", "TAX 900.00 0.00", "SPLIT 400.00 0.00", "BIG 0.00 30.00", "VAT 36.00 300.00"}, b.owed())
 
@@ -141,21 +141,21 @@ func TestAccrual(t *testing.T) {
 	b := setup(t)
 	b.buy(label{n: 1, cents: 8000})
 	b.buy(label{n: 2, cents: 3000, boughtAt: bought.AddDate(0, 0, 29), voidedAt: bought.AddDate(0, 1, 1)})
-	b.bill("I1", "2026-03-09", "address_correction 1 1.00")
+	b.bill("I1", "2015-03-09", "address_correction 1 1.00")
 	accrued := func(asOf string) []string {
 		b.runOver(nil, "--allow-empty", "--as-of="+asOf)
 		return b.columns(b.reported(report.AccrualsName), "accrual")
 	}
-	b.run("--as-of=2026-04-30")
-	require.Equal(t, []string{"110.00"}, accrued("2026-03-31"), "a correction is no freight, and the void came later")
+	b.run("--as-of=2015-04-30")
+	require.Equal(t, []string{"110.00"}, accrued("2015-03-31"), "a correction is no freight, and the void came later")
 	never := b.findingID("never_billed")
 	b.decide("ack", never)
-	require.Equal(t, []string{"80.00"}, accrued("2026-04-30"))
+	require.Equal(t, []string{"80.00"}, accrued("2015-04-30"))
 	b.decide("write-off", never)
-	require.Empty(t, accrued("2026-04-30"))
-	require.Equal(t, []string{"110.00"}, accrued("2026-03-31"), "an earlier month stays as it was")
+	require.Empty(t, accrued("2015-04-30"))
+	require.Equal(t, []string{"110.00"}, accrued("2015-03-31"), "an earlier month stays as it was")
 	b.decide("reopen", never)
-	require.Equal(t, []string{"80.00"}, accrued("2026-04-30"))
+	require.Equal(t, []string{"80.00"}, accrued("2015-04-30"))
 }
 
 func TestFeedTransactionCountsOnceOnAnyDay(t *testing.T) {
@@ -168,16 +168,16 @@ constants: {carrier: sim, account: SIM-1, currency: USD}`))
 	export := func(name, date, amount string) {
 		b.file(name, fmt.Sprintf("ID,Date,Type,Tracking,Amount\n7002,%s,freight,%s,%s\n7003,%[1]s,invoice_level,,3.00\n", date, tracking(1), amount))
 	}
-	export("utc.csv", "2026-03-03", "8.00")
+	export("utc.csv", "2015-03-03", "8.00")
 	b.nightly(config, 3)
-	export("local.csv", "2026-03-02", "8.00")
+	export("local.csv", "2015-03-02", "8.00")
 	for night := 4; night <= 5; night++ {
 		require.Equal(t, exitClean, b.nightly(config, night).status)
 		require.Equal(t, []string{"0.00 0.00 prepaid", "11.00 0.00 prepaid"}, b.columns(b.must("invoices"), "total", "to_pay", "status"))
 	}
 	require.Contains(t, b.command("payments", "record", b.columns(b.must("invoices"), "invoice_id")[1], "--amount=11", "--reference=x", "--overpay").stderr, "prepaid")
 
-	export("later.csv", "2026-03-05", "7.00")
+	export("later.csv", "2015-03-05", "7.00")
 	require.Equal(t, exitFindings, b.nightly(config, 6).status)
 	require.NotEmpty(t, b.findingID("transaction_changed"))
 	require.Equal(t, []string{"0.00", "0.00", "11.00"}, b.columns(b.must("invoices"), "total"))

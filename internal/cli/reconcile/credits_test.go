@@ -65,7 +65,7 @@ func overbilled(t *testing.T, moreLines ...string) (b *bundle, config string) {
 	b = setup(t)
 	b.buy(label{n: 1, cents: 5000})
 	b.exec(`UPDATE labels SET shop = 'outlet'`)
-	b.bill("I1", "2026-03-09", append([]string{"freight 1 150.00"}, moreLines...)...)
+	b.bill("I1", "2015-03-09", append([]string{"freight 1 150.00"}, moreLines...)...)
 	return b, b.nightlyConfig("")
 }
 
@@ -77,7 +77,7 @@ func TestWonDisputeWithoutACreditLine(t *testing.T) {
 			b, config := overbilled(t)
 			b.nightly(config, 31)
 			for _, amount := range payments {
-				b.must("payments", "record", "I1", "--amount="+amount, "--reference=bank"+amount, "--date=2026-03-20", "--overpay")
+				b.must("payments", "record", "I1", "--amount="+amount, "--reference=bank"+amount, "--date=2015-03-20", "--overpay")
 			}
 			over := b.findingID("over_billed")
 			for range 2 {
@@ -87,12 +87,12 @@ func TestWonDisputeWithoutACreditLine(t *testing.T) {
 			}
 			require.Equal(t, "100.00", b.recovered())
 			require.Equal(t, exitClean, b.nightly(config, 31).status)
-			require.Equal(t, []string{"0.00 100.00 0.00"}, b.columns(b.reported("2026-03-31/sim/invoices.csv"), "hold", "credit_applied", "to_pay"))
+			require.Equal(t, []string{"0.00 100.00 0.00"}, b.columns(b.reported("2015-03-31/sim/invoices.csv"), "hold", "credit_applied", "to_pay"))
 			require.Regexp(t, `state +credited`, b.must("findings", "show", over))
-			require.Equal(t, map[string]string{"freight outlet": "50.00", "payable outlet": "-50.00", "payable": "50.00", "cash": "-50.00"}, b.monthsLedger("2026-03"))
+			require.Equal(t, map[string]string{"freight outlet": "50.00", "payable outlet": "-50.00", "payable": "50.00", "cash": "-50.00"}, b.monthsLedger("2015-03"))
 
-			b.bill("C1", "2026-04-03", "adjustment 1 -100.00")
-			b.nightly(config, 31, "--as-of=2026-04-03")
+			b.bill("C1", "2015-04-03", "adjustment 1 -100.00")
+			b.nightly(config, 31, "--as-of=2015-04-03")
 			require.Equal(t, []string{"C1 0.00 0.00", "I1 0.00 0.00"}, b.owed(), "a line that arrives after all replaces the recorded credit")
 			require.Equal(t, "100.00", b.recovered())
 		})
@@ -106,23 +106,23 @@ func TestRecordedCreditHasItsOwnAmountAndDate(t *testing.T) {
 	over := b.findingID("over_billed")
 	record := func(args ...string) result { return b.command(append([]string{"credits", "record", over}, args...)...) }
 	for want, args := range map[string][]string{
-		"has only 120.00 USD": {"--amount=120.01", "--date=2026-04-02", "--reference=R"},
-		"must be a positive":  {"--amount=-1", "--date=2026-04-02", "--reference=R"},
-		"must not be before":  {"--date=2026-03-08", "--reference=R"},
+		"has only 120.00 USD": {"--amount=120.01", "--date=2015-04-02", "--reference=R"},
+		"must be a positive":  {"--amount=-1", "--date=2015-04-02", "--reference=R"},
+		"must not be before":  {"--date=2015-03-08", "--reference=R"},
 		"in the future":       {"--date=2099-01-01", "--reference=R"},
-		"must identify":       {"--date=2026-04-02", "--reference= "},
+		"must identify":       {"--date=2015-04-02", "--reference= "},
 	} {
 		got := record(args...)
 		require.Equal(t, exitUsage, got.status, want)
 		require.Contains(t, got.stderr, want)
 	}
-	require.Contains(t, record("--amount=72", "--date=2026-04-02", "--reference=R").stderr, "is recorded")
-	require.Contains(t, record("--amount=72", "--date=2026-04-02", "--reference=r").stderr, "was already recorded")
-	require.Contains(t, record("--amount=10", "--date=2026-04-02", "--reference=R").stderr, "already has this reference")
+	require.Contains(t, record("--amount=72", "--date=2015-04-02", "--reference=R").stderr, "is recorded")
+	require.Contains(t, record("--amount=72", "--date=2015-04-02", "--reference=r").stderr, "was already recorded")
+	require.Contains(t, record("--amount=10", "--date=2015-04-02", "--reference=R").stderr, "already has this reference")
 	require.Equal(t, []string{"I1 48.00 60.00"}, b.owed())
-	require.Equal(t, "120.00", b.monthsLedger("2026-03")["held outlet"])
-	b.must("close", "2026-03")
-	require.Equal(t, map[string]string{"held outlet": "-72.00", "payable outlet": "72.00"}, b.monthsLedger("2026-04"))
+	require.Equal(t, "120.00", b.monthsLedger("2015-03")["held outlet"])
+	b.must("close", "2015-03")
+	require.Equal(t, map[string]string{"held outlet": "-72.00", "payable outlet": "72.00"}, b.monthsLedger("2015-04"))
 
 	id, _ := b.credit("I1")
 	b.must("credits", "undo", id, "--why=a mistake")
@@ -152,14 +152,14 @@ func TestRecoveredNeverExceedsTheCredits(t *testing.T) {
 				action, amount, _ := strings.Cut(step, " ")
 				switch action {
 				case "record":
-					b.must("credits", "record", over, "--amount="+amount, "--date=2026-03-20", fmt.Sprint("--reference=R", n))
+					b.must("credits", "record", over, "--amount="+amount, "--date=2015-03-20", fmt.Sprint("--reference=R", n))
 				case "mark":
 					b.command("findings", "credit", over, "--why=promised")
 				case "line":
-					b.bill("C1", "2026-03-20", "adjustment 1 -"+amount+".00")
+					b.bill("C1", "2015-03-20", "adjustment 1 -"+amount+".00")
 					b.nightly(config, 31)
 				case "lump":
-					b.bill("C1", "2026-03-20", "adjustment - -"+amount+".00")
+					b.bill("C1", "2015-03-20", "adjustment - -"+amount+".00")
 					b.nightly(config, 31)
 					id, suggested := b.credit("C1")
 					b.must("credits", "allocate", id, suggested[0], "--why=letter")
@@ -175,12 +175,12 @@ func TestRecoveredNeverExceedsTheCredits(t *testing.T) {
 func TestAllocatedCreditTakesItsTaxToTheShop(t *testing.T) {
 	t.Parallel()
 	b, config := overbilled(t, "tax 1 30.00")
-	b.bill("C1", "2026-03-20", "adjustment - -100.00", "tax - -20.00")
+	b.bill("C1", "2015-03-20", "adjustment - -100.00", "tax - -20.00")
 	b.nightly(config, 31)
 	b.decide("credit", b.findingID("over_billed"))
-	require.Equal(t, map[string]string{"freight outlet": "50.00", "tax outlet": "10.00", "payable outlet": "-60.00"}, b.monthsLedger("2026-03"))
+	require.Equal(t, map[string]string{"freight outlet": "50.00", "tax outlet": "10.00", "payable outlet": "-60.00"}, b.monthsLedger("2015-03"))
 
-	b.bill("C2", "2026-03-25", "adjustment 1 -100.00", "tax 1 -20.00")
+	b.bill("C2", "2015-03-25", "adjustment 1 -100.00", "tax 1 -20.00")
 	require.Equal(t, exitFindings, b.nightly(config, 31).status)
 	require.Contains(t, b.must("findings", "show", b.findingID("credit_unexpected")), "already allocated another credit")
 }
@@ -190,7 +190,7 @@ func TestLumpCreditCountsOnce(t *testing.T) {
 	t.Run("LessThanTheCharge", func(t *testing.T) {
 		t.Parallel()
 		b, config := overbilled(t)
-		b.bill("C1", "2026-03-20", "adjustment - -60.00")
+		b.bill("C1", "2015-03-20", "adjustment - -60.00")
 		b.nightly(config, 31)
 		over := b.findingID("over_billed")
 		_, suggested := b.credit("C1")
@@ -198,7 +198,7 @@ func TestLumpCreditCountsOnce(t *testing.T) {
 		require.Contains(t, b.command("invoices").stderr, "too low, because the account sim has 1 unallocated credit")
 		b.run()
 		require.Regexp(t, `The amount to pay may be up to [\d.]+ USD too low`, b.reported("report.html"))
-		preview := b.command("close", "2026-03", "--preview")
+		preview := b.command("close", "2015-03", "--preview")
 		require.Contains(t, preview.stdout+preview.stderr, "1 credit with 60.00 USD that is not allocated")
 		for range 2 {
 			b.decide("credit", over)
@@ -207,7 +207,7 @@ func TestLumpCreditCountsOnce(t *testing.T) {
 		require.Equal(t, "60.00", b.recovered())
 		require.Equal(t, []string{"C1 60.00 60.00 0.00 0.00"}, b.credits())
 		require.Empty(t, b.command("invoices").stderr)
-		ledger := b.monthsLedger("2026-03")
+		ledger := b.monthsLedger("2015-03")
 		require.Equal(t, []string{"50.00", "40.00", ""}, []string{ledger["freight outlet"], ledger["held outlet"], ledger["freight"]})
 		b.run()
 		require.NotContains(t, b.reported("report.html"), "too low")
@@ -215,7 +215,7 @@ func TestLumpCreditCountsOnce(t *testing.T) {
 	t.Run("AnUnrelatedCharge", func(t *testing.T) {
 		t.Parallel()
 		b, config := overbilled(t, "freight - 120.00")
-		b.bill("C1", "2026-03-20", "adjustment - -100.00")
+		b.bill("C1", "2015-03-20", "adjustment - -100.00")
 		b.nightly(config, 31)
 		require.Equal(t, []string{"C1 100.00 0.00 0.00 100.00"}, b.credits(), "nothing is guessed")
 		b.decide("credit", b.findingID("over_billed"))
@@ -228,22 +228,22 @@ func TestLumpCreditCountsOnce(t *testing.T) {
 	t.Run("InTheNextMonth", func(t *testing.T) {
 		t.Parallel()
 		b, config := overbilled(t)
-		b.bill("C1", "2026-04-02", "adjustment - -100.00")
-		b.nightly(config, 31, "--as-of=2026-04-03")
+		b.bill("C1", "2015-04-02", "adjustment - -100.00")
+		b.nightly(config, 31, "--as-of=2015-04-03")
 		b.decide("credit", b.findingID("over_billed"))
-		require.Equal(t, "50.00", b.monthsLedger("2026-03")["freight outlet"])
-		b.must("close", "2026-03")
-		require.Equal(t, map[string]string{"held outlet": "-100.00", "payable outlet": "100.00"}, b.monthsLedger("2026-04"))
+		require.Equal(t, "50.00", b.monthsLedger("2015-03")["freight outlet"])
+		b.must("close", "2015-03")
+		require.Equal(t, map[string]string{"held outlet": "-100.00", "payable outlet": "100.00"}, b.monthsLedger("2015-04"))
 	})
 	t.Run("ARebate", func(t *testing.T) {
 		t.Parallel()
 		b := setup(t)
 		config := b.nightlyConfig("")
-		b.bill("I1", "2026-03-09", "invoice_level - 400.00")
+		b.bill("I1", "2015-03-09", "invoice_level - 400.00")
 		b.nightly(config, 10)
 		fee := b.findingID("invoice_level_charge")
 		b.decide("dispute", fee)
-		b.bill("C1", "2026-03-20", "invoice_level - -1000.00")
+		b.bill("C1", "2015-03-20", "invoice_level - -1000.00")
 		b.nightly(config, 31)
 		require.Equal(t, []string{"C1 0.00 -1000.00", "I1 400.00 0.00"}, b.owed())
 		id, suggested := b.credit("C1")
@@ -258,8 +258,8 @@ func TestOneCreditForSeveralFindings(t *testing.T) {
 	t.Parallel()
 	b, config := overbilled(t, "tax 1 30.00")
 	b.buy(label{n: 2, cents: 1000})
-	b.bill("I2", "2026-03-16", "freight 2 30.00", "tax 2 6.00")
-	b.bill("C1", "2026-03-20", "adjustment CASE-7 -120.00", "tax CASE-7 -24.00")
+	b.bill("I2", "2015-03-16", "freight 2 30.00", "tax 2 6.00")
+	b.bill("C1", "2015-03-20", "adjustment CASE-7 -120.00", "tax CASE-7 -24.00")
 	b.nightly(config, 31)
 	first, second := b.findingID("over_billed", "I1"), b.findingID("over_billed", "I2")
 	b.decide("dispute", first)
@@ -317,16 +317,16 @@ func TestAPaymentFixesWhatItReliedOn(t *testing.T) {
 		t.Parallel()
 		b := setup(t)
 		b.buy(label{n: 1, cents: 10_000})
-		b.bill("I1", "2026-03-07", "freight 1 100.00")
-		b.bill("I2", "2026-03-14", "address_correction 1 30.00")
-		b.bill("C1", "2026-03-20", "invoice_level - -20.00")
+		b.bill("I1", "2015-03-07", "freight 1 100.00")
+		b.bill("I2", "2015-03-14", "address_correction 1 30.00")
+		b.bill("C1", "2015-03-20", "invoice_level - -20.00")
 		config := b.nightlyConfig("")
 		b.nightly(config, 31)
-		b.must("payments", "record", "I1", "--amount=80", "--reference=bank", "--date=2026-03-25")
+		b.must("payments", "record", "I1", "--amount=80", "--reference=bank", "--date=2015-03-25")
 		b.decide("ack", b.findingID("late_adjustment"))
 		require.Equal(t, []string{"C1 0.00 0.00", "I2 0.00 30.00", "I1 0.00 0.00"}, b.owed())
 		b.nightly(config, 31)
-		require.Equal(t, []string{"C1 0.00", "I1 0.00", "I2 30.00"}, b.columns(b.reported("2026-03-31/sim/invoices.csv"), "invoice_no", "to_pay"))
+		require.Equal(t, []string{"C1 0.00", "I1 0.00", "I2 30.00"}, b.columns(b.reported("2015-03-31/sim/invoices.csv"), "invoice_no", "to_pay"))
 		b.reverseFirstPayment()
 		require.Equal(t, []string{"C1 0.00 0.00", "I2 0.00 10.00", "I1 0.00 100.00"}, b.owed())
 	})
@@ -334,20 +334,20 @@ func TestAPaymentFixesWhatItReliedOn(t *testing.T) {
 		command []string
 		undo    func(*bundle)
 	}{
-		"Payment": {[]string{"payments", "record", "I2", "--amount=2", "--reference=bank", "--date=2026-03-25"}, (*bundle).reverseFirstPayment},
-		"Close":   {[]string{"close", "2026-03"}, func(b *bundle) { b.must("months", "reopen", "2026-03", "--why=a late invoice") }},
+		"Payment": {[]string{"payments", "record", "I2", "--amount=2", "--reference=bank", "--date=2015-03-25"}, (*bundle).reverseFirstPayment},
+		"Close":   {[]string{"close", "2015-03"}, func(b *bundle) { b.must("months", "reopen", "2015-03", "--why=a late invoice") }},
 	} {
 		t.Run("ACreditLineAndA"+name, func(t *testing.T) {
 			t.Parallel()
 			b := setup(t)
 			b.buy(label{n: 1, cents: 1000})
-			b.bill("I0", "2026-03-03", "freight 1 10.00")
-			b.bill("I2", "2026-03-14", "chargeback 1 30.00", "invoice_level - 2.00")
-			b.bill("C1", "2026-03-20", "adjustment 1 -12.00")
+			b.bill("I0", "2015-03-03", "freight 1 10.00")
+			b.bill("I2", "2015-03-14", "chargeback 1 30.00", "invoice_level - 2.00")
+			b.bill("C1", "2015-03-20", "adjustment 1 -12.00")
 			config := b.nightlyConfig("")
 			b.nightly(config, 31)
 			b.must(rely.command...)
-			b.bill("I1", "2026-03-07", "weight 1 12.00")
+			b.bill("I1", "2015-03-07", "weight 1 12.00")
 			held := func() []string { return b.columns(b.must("invoices"), "invoice_no", "held")[1:3] }
 			for _, args := range [][]string{nil, {"--full"}} {
 				b.nightly(config, 31, args...)
@@ -366,15 +366,15 @@ func TestAnyChargeCanBeDisputed(t *testing.T) {
 	b.buy(label{n: 1, cents: 3000})
 	b.buy(label{n: 2, cents: 3000})
 	b.buy(label{n: 3, cents: 1000})
-	b.bill("I1", "2026-03-09", "freight 1 30.00", "address_correction 1 7.00", "duty 1 800.00", "freight 2 30.00", "freight 3 10.00")
-	b.bill("I2", "2026-03-16", "address_correction 2 22.00")
-	b.bill("C1", "2026-03-23", "service_credit 2 -30.00")
+	b.bill("I1", "2015-03-09", "freight 1 30.00", "address_correction 1 7.00", "duty 1 800.00", "freight 2 30.00", "freight 3 10.00")
+	b.bill("I2", "2015-03-16", "address_correction 2 22.00")
+	b.bill("C1", "2015-03-23", "service_credit 2 -30.00")
 	config := b.nightlyConfig("")
 	b.nightly(config, 31)
 	require.Equal(t, []string{"C1 0.00 0.00", "I2 22.00 0.00", "I1 0.00 847.00"}, b.owed(), "the refund for a late parcel returns its freight")
 
 	ids := make(map[string]string)
-	for _, row := range b.table("2026-03-31/sim/exceptions.csv") {
+	for _, row := range b.table("2015-03-31/sim/exceptions.csv") {
 		ids[row["kind"]] = row["finding_id"]
 	}
 	require.Contains(t, b.command("findings", "dispute", ids["tax_or_duty"], "--why=x").stderr, "disputes add")
@@ -392,11 +392,11 @@ func TestAnyChargeCanBeDisputed(t *testing.T) {
 		b.nightly(config, 31, args...)
 		require.Equal(t, []string{"C1 0.00 0.00", "I2 22.00 0.00", "I1 317.00 530.00"}, b.owed())
 		require.ElementsMatch(t, []string{"7.00 checked", "300.00 wrong tariff", "10.00 lost"},
-			b.columns(b.reported("2026-03-31/sim/disputes-sim-SIM-1.csv"), "amount_claimed", "evidence"))
+			b.columns(b.reported("2015-03-31/sim/disputes-sim-SIM-1.csv"), "amount_claimed", "evidence"))
 	}
 
-	b.bill("C2", "2026-04-02", "service_credit 3 -10.00")
-	b.nightly(config, 31, "--as-of=2026-04-03")
+	b.bill("C2", "2015-04-02", "service_credit 3 -10.00")
+	b.nightly(config, 31, "--as-of=2015-04-03")
 	b.decide("ack", ids["adjustment"])
 	require.Contains(t, b.owed(), "I1 300.00 537.00")
 	require.Equal(t, "10.00", b.recovered())
@@ -408,9 +408,9 @@ func TestDecisionsOfAnEarlierReleaseBecomeAllocations(t *testing.T) {
 	b, config := overbilled(t)
 	b.buy(label{n: 2, cents: 1000})
 	b.buy(label{n: 3, cents: 1000})
-	b.bill("I2", "2026-03-10", "freight 2 40.00")
-	b.bill("C1", "2026-03-20", "adjustment - -60.00")
-	b.bill("I3", "2026-03-25", "freight 3 15.00")
+	b.bill("I2", "2015-03-10", "freight 2 40.00")
+	b.bill("C1", "2015-03-20", "adjustment - -60.00")
+	b.bill("I3", "2015-03-25", "freight 3 15.00")
 	b.run("--rules=" + b.rulesFile("carriers: {sim: {tolerances: {total: {}}}}"))
 	b.nightly(config, 31)
 	for _, invoiceNo := range []string{"I1", "I2", "I3"} {
@@ -419,12 +419,12 @@ func TestDecisionsOfAnEarlierReleaseBecomeAllocations(t *testing.T) {
 		b.exec(`INSERT INTO finding_changes (finding_id, state, actor, why) VALUES ($1, 'credited', 'ann', 'lump')`, id)
 	}
 	b.exec(`INSERT INTO invoice_payments (carrier, account, invoice_no, currency, cents, paid_on, reference, actor, why)
-		VALUES ('sim', 'SIM-1', 'I2', 'USD', 100, '2026-03-26', 'bank', 'ann', '')`)
+		VALUES ('sim', 'SIM-1', 'I2', 'USD', 100, '2015-03-26', 'bank', 'ann', '')`)
 	b.exec(`UPDATE invoice_totals SET recorded_cents = NULL`)
 	b.exec(`TRUNCATE invoice_credits, applied_credits`)
 	b.exec(`UPDATE reconcile_checkpoints SET checkpoint = jsonb_set(checkpoint, '{Version}', '4')`)
 
-	require.Equal(t, "50.00", b.monthsLedger("2026-03")["freight outlet"])
+	require.Equal(t, "50.00", b.monthsLedger("2015-03")["freight outlet"])
 	require.Equal(t, "70.00", sumOf(t, b.columns(b.must("invoices"), "held")))
 	require.Equal(t, []string{"C1 60.00 60.00 0.00 0.00", "I3 5.00 5.00 0.00 0.00"}, b.credits())
 	require.Equal(t, exitFindings, b.nightly(config, 31).status)

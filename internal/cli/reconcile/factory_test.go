@@ -48,7 +48,7 @@ func (b *bundle) strict(accounts ...string) *bundle {
 }
 
 // bought is when labels are bought unless a test says otherwise: a month before the as-of day.
-var bought = time.Date(2026, 3, 1, 10, 0, 0, 0, time.UTC)
+var bought = time.Date(2015, 3, 1, 10, 0, 0, 0, time.UTC)
 
 // label is a label to insert. Its ids follow from n, so that reports can be compared.
 type label struct {
@@ -175,10 +175,10 @@ type row struct {
 	text     string
 }
 
-// invoiceFile prints rows as an invoice of 2026-03-15 that states a total.
+// invoiceFile prints rows as an invoice of 2015-03-15 that states a total.
 func (b *bundle) invoiceFile(name, number, total string, rows ...row) string {
 	b.t.Helper()
-	return b.file(name, printInvoiceFile(number, "2026-03-15", total, rows...))
+	return b.file(name, printInvoiceFile(number, "2015-03-15", total, rows...))
 }
 
 func printInvoiceFile(number, date, total string, rows ...row) string {
@@ -213,7 +213,7 @@ type result struct {
 	stdout, stderr string
 }
 
-// run runs the command over the folder of invoices, as of 2026-03-31; more arguments override.
+// run runs the command over the folder of invoices, as of 2015-03-31; more arguments override.
 func (b *bundle) run(args ...string) result {
 	b.t.Helper()
 	return b.runOver([]string{b.in}, args...)
@@ -228,7 +228,7 @@ func (b *bundle) runOver(files []string, args ...string) result {
 	query.Set("pool_max_conns", "3")
 	address.RawQuery = query.Encode()
 	env := map[string]string{"DATABASE_URL": address.String()}
-	all := append([]string{"run", "--carrier=sim", "--as-of=2026-03-31", "--out=" + b.out}, args...)
+	all := append([]string{"run", "--carrier=sim", "--as-of=2015-03-31", "--out=" + b.out}, args...)
 	var stdout, stderr bytes.Buffer
 	status := Run(b.t.Context(), append(all, files...), func(name string) string { return env[name] }, &stdout, &stderr)
 	return result{status: status, stdout: stdout.String(), stderr: stderr.String()}

@@ -16,8 +16,8 @@ func TestDecideByGroup(t *testing.T) {
 		b.buy(label{n: n, cents: 1000})
 		lines = append(lines, fmt.Sprintf("freight %d 10.%d", n, 50+n))
 	}
-	b.bill("I1", "2026-03-09", lines...)
-	b.bill("I2", "2026-03-16", "freight OUTSIDE3 9.00")
+	b.bill("I1", "2015-03-09", lines...)
+	b.bill("I2", "2015-03-16", "freight OUTSIDE3 9.00")
 	b.nightly(b.nightlyConfig(""), 16)
 	require.Regexp(t, `4 to review.*\n  USD: 120.00 to pay, 55.78 withheld.*\n  Billed without a matching label: 3 findings, 49.00 USD\n  Small differences on many parcels: 1 finding, 6.78 USD\n`, b.summary(16).Text)
 	require.Equal(t, map[string]int64{"USD": 4900}, b.summary(16).Carriers[0].Groups[0].Cents)

@@ -19,7 +19,7 @@ const labelsPerInvoice = 5000
 // addMonth buys, bills, reconciles and reviews month n of a history, and returns its name. Each month also corrects
 // 1% as many earlier parcels, from all over the history.
 func (b *bundle) addMonth(n, labels int) string {
-	first := time.Date(2025, time.Month(1+n), 1, 0, 0, 0, 0, time.UTC)
+	first := time.Date(2014, time.Month(1+n), 1, 0, 0, 0, 0, time.UTC)
 	date := first.AddDate(0, 0, 14).Format(time.DateOnly)
 	b.buyAndBill(n*labels, labels, date)
 	if n > 0 {

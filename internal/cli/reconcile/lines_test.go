@@ -52,14 +52,14 @@ func TestExportedLinesNameTheirLabels(t *testing.T) {
 		{tracking(8) + ",,", ""},
 		{tracking(9) + ",,", "1009"},
 		{",C1,", "1001"},
-		{",C1,2025-12-20", "1011"},
+		{",C1,2014-12-20", "1011"},
 		{"CHILD,,", "1010"},
 		{"RENUMBERED,,", "1002"},
 		{"UNKNOWN,,", ""},
 	}
 	var want []string
 	for n, l := range lines {
-		file, want = file+fmt.Sprintf("I1,2026-03-09,sim,SIM-1,USD,freight,1.00,%d.00,%d,%s\n", len(lines), n+1, l.cells), append(want, l.order)
+		file, want = file+fmt.Sprintf("I1,2015-03-09,sim,SIM-1,USD,freight,1.00,%d.00,%d,%s\n", len(lines), n+1, l.cells), append(want, l.order)
 	}
 	b.file("I1.csv", file)
 	b.run()

@@ -80,7 +80,7 @@ func TestCloseReadsOnlyItsMonth(t *testing.T) {
 func (b *bundle) previewMarch() (fellBack bool) {
 	var steps int
 	books := finance.Books{DB: b.pool, Evaluator: &evaluate.Service{Config: b.pool.Config().ConnConfig}, Now: time.Now, Full: true}
-	month, err := finance.ParseMonth("2026-03")
+	month, err := finance.ParseMonth("2015-03")
 	require.NoError(b.t, err)
 	full, err := books.Preview(b.t.Context(), month)
 	require.NoError(b.t, err)
@@ -95,7 +95,7 @@ func TestCloseFallsBackIfStoredCostsDoNotAddUp(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	b.buy(label{n: 1})
-	b.bill("I1", "2026-03-09", "freight 1 28.40")
+	b.bill("I1", "2015-03-09", "freight 1 28.40")
 	config := b.nightlyConfig("")
 	b.nightly(config, 31)
 	require.False(t, b.previewMarch())
@@ -112,7 +112,7 @@ func TestCloseFallsBackIfSharedTaxDiffersFromTheCheckpoint(t *testing.T) {
 	b := setup(t)
 	b.buy(label{n: 1})
 	b.buy(label{n: 2})
-	b.bill("I2", "2026-03-16", "freight 1 8.40", "freight 2 8.40", "tax - 1.68", "tax - 1.68")
+	b.bill("I2", "2015-03-16", "freight 1 8.40", "freight 2 8.40", "tax - 1.68", "tax - 1.68")
 	config := b.nightlyConfig("")
 	b.nightly(config, 31)
 	require.False(t, b.previewMarch())
@@ -131,7 +131,7 @@ func TestCloseSeesALabelThatWasRecordedAfterItsInvoice(t *testing.T) {
 			b.buy(label{n: n})
 		}
 	}
-	b.bill("I1", "2026-03-09", lines...)
+	b.bill("I1", "2015-03-09", lines...)
 	config := b.nightlyConfig("")
 	b.nightly(config, 31)
 	require.Contains(t, strings.Join(b.toReview(), " "), "small_differences")
@@ -152,7 +152,7 @@ func TestAuditOfALargeHistoryTakesInvoicesInTurn(t *testing.T) {
 	b := setup(t)
 	for n := 1; n <= 2; n++ {
 		b.buy(label{n: n, boughtAt: bought.AddDate(0, -2, 0)})
-		b.bill(fmt.Sprint("I", n), "2026-01-09", fmt.Sprintf("freight %d 8.40", n))
+		b.bill(fmt.Sprint("I", n), "2015-01-09", fmt.Sprintf("freight %d 8.40", n))
 	}
 	config := b.nightlyConfig("")
 	b.nightly(config, 30)
@@ -168,8 +168,8 @@ func TestCloseIgnoresTheWriteOffOfARefundThatWasNotOverdueYet(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	b.buy(label{n: 1, voidedAt: bought.AddDate(0, 0, 10)})
-	b.bill("I1", "2026-03-09", "freight 1 8.40")
-	night := []string{"nightly", "--config=" + b.nightlyConfig(""), "--as-of=2026-04-30"}
+	b.bill("I1", "2015-03-09", "freight 1 8.40")
+	night := []string{"nightly", "--config=" + b.nightlyConfig(""), "--as-of=2015-04-30"}
 	b.command(night...)
 	b.must("findings", "write-off", b.findingID("void_credit_missing"), "--why=refused")
 	b.must(night...)

@@ -15,9 +15,9 @@ func TestPayments(t *testing.T) {
 	t.Parallel()
 	b := setup(t).strict()
 	b.buy(label{n: 1, cents: 1000})
-	b.bill("I1", "2026-03-09", "freight 1 14.00")
+	b.bill("I1", "2015-03-09", "freight 1 14.00")
 	b.run("--rules=" + b.rulesFile("carriers: {sim: {tolerances: {price: {}}, payment_days: 7}}"))
-	require.Equal(t, []string{"2026-03-16 open"}, b.columns(b.must("invoices"), "due_date", "status"))
+	require.Equal(t, []string{"2015-03-16 open"}, b.columns(b.must("invoices"), "due_date", "status"))
 	for says, args := range map[string][]string{
 		"has 10.00 USD left to pay (14.00 USD including the withheld amount), not 14.01 USD": {"I1", "--amount=14.01"},
 		"not -1.00 USD":          {"I1", "--amount=-1"},
@@ -61,21 +61,21 @@ func TestCreditGoesToTheInvoiceThatItCorrects(t *testing.T) {
 	for n := 1; n <= 3; n++ {
 		b.buy(label{n: n, cents: 1000})
 	}
-	b.bill("OLD", "2026-03-02", "freight 1 10.00")
-	b.bill("OLDCN", "2026-03-03", "service_credit 1 -3.00")
-	b.bill("I1", "2026-03-09", "freight 2 14.00")
-	b.bill("I2", "2026-03-16", "freight 3 10.00")
-	b.bill("CN", "2026-03-23", "adjustment 2 -4.00")
+	b.bill("OLD", "2015-03-02", "freight 1 10.00")
+	b.bill("OLDCN", "2015-03-03", "service_credit 1 -3.00")
+	b.bill("I1", "2015-03-09", "freight 2 14.00")
+	b.bill("I2", "2015-03-16", "freight 3 10.00")
+	b.bill("CN", "2015-03-23", "adjustment 2 -4.00")
 	b.run()
 	require.Equal(t, []string{"CN 0.00 0.00", "I2 0.00 10.00", "I1 0.00 10.00", "OLDCN 0.00 0.00", "OLD 0.00 7.00"}, b.owed())
 	require.Equal(t, []string{"0.00", "10.00", "10.00", "7.00", "0.00"}, b.columns(b.reported("invoices.csv"), "to_pay"))
 
 	for range 2 {
-		b.must("payments", "opening", "--carrier=sim", "--through=2026-03-03", "--why=paid before the upgrade")
+		b.must("payments", "opening", "--carrier=sim", "--through=2015-03-03", "--why=paid before the upgrade")
 	}
 	require.Equal(t, 2, b.count("invoice_payments"))
 	require.Equal(t, []string{"CN 0.00 0.00", "I2 0.00 10.00", "I1 0.00 10.00", "OLDCN 0.00 0.00", "OLD 0.00 0.00"}, b.owed())
-	require.Equal(t, exitUsage, b.command("payments", "opening", "--carrier=smi", "--through=2026-03-03", "--why=x").status)
+	require.Equal(t, exitUsage, b.command("payments", "opening", "--carrier=smi", "--through=2015-03-03", "--why=x").status)
 }
 
 func TestClosedMonthNeverChanges(t *testing.T) {
@@ -86,7 +86,7 @@ func TestClosedMonthNeverChanges(t *testing.T) {
 	b.buy(label{n: 3, cents: 4000})
 	b.exec(`UPDATE labels SET shop = '=outlet', order_text = 'A', order_id = NULL WHERE cost_cents = 2000`)
 	b.exec(`UPDATE labels SET carrier = 'elsewhere' WHERE cost_cents = 4000`)
-	b.bill("I1", "2026-03-09", "freight 1 14.00", "tax 1 2.80")
+	b.bill("I1", "2015-03-09", "freight 1 14.00", "tax 1 2.80")
 	config := func(code string) string {
 		return b.nightlyConfig("skip: [elsewhere]\nrules: " + b.rulesFile(`carriers: {sim: {tolerances: {price: {}}, ledger: {freight: `+code+`}, shop_ledger: {"=outlet": {freight: 06110}}}}`))
 	}
@@ -94,11 +94,11 @@ func TestClosedMonthNeverChanges(t *testing.T) {
 	journal := func(month string) []string {
 		return b.columns(b.must("journal", month), "period", "type", "shop", "ledger_code", "debit", "credit")
 	}
-	require.Contains(t, b.command("journal", "2026-03").stderr, "closed month 2026-03 not found")
-	preview := b.must("journal", "2026-03", "--preview")
+	require.Contains(t, b.command("journal", "2015-03").stderr, "closed month 2015-03 not found")
+	preview := b.must("journal", "2015-03", "--preview")
 	var clerks sync.WaitGroup
 	for range 2 {
-		clerks.Go(func() { require.Equal(t, exitClean, b.command("close", "2026-03").status) })
+		clerks.Go(func() { require.Equal(t, exitClean, b.command("close", "2015-03").status) })
 	}
 	clerks.Wait()
 	require.Equal(t, 1, b.count("audit_log WHERE action = 'month.close'"))
@@ -110,26 +110,26 @@ func TestClosedMonthNeverChanges(t *testing.T) {
 		"current hold  held 0.80 0.00", "current hold  tax 0.00 0.80",
 		"current accrual  accrued 10.00 0.00", "current accrual  6100 0.00 10.00",
 		"current accrual '=outlet 06110 20.00 0.00", "current accrual '=outlet accrued 0.00 20.00",
-	}, journal("2026-03"))
+	}, journal("2015-03"))
 
-	b.bill("LATE", "2026-03-30", "freight 2 20.00")
+	b.bill("LATE", "2015-03-30", "freight 2 20.00")
 	b.nightly(config("6200"), 31)
-	b.must("payments", "record", "I1", "--amount=12", "--reference=r", "--date=2026-04-08")
+	b.must("payments", "record", "I1", "--amount=12", "--reference=r", "--date=2015-04-08")
 	for month, says := range map[string]string{
-		"2026-02": "opening balances of 2026-03", "2026-05": "2026-04 is next", "2026-13": "YYYY-MM", "2026-04-30": "YYYY-MM",
+		"2015-02": "opening balances of 2015-03", "2015-05": "2015-04 is next", "2015-13": "YYYY-MM", "2015-04-30": "YYYY-MM",
 	} {
 		got := b.command("close", month)
 		require.Equal(t, exitUsage, got.status)
 		require.Contains(t, got.stderr, says)
 	}
-	b.must("close", "2026-04")
+	b.must("close", "2015-04")
 	require.Equal(t, []string{
 		"adjustment invoice '=outlet 06110 20.00 0.00", "adjustment invoice '=outlet payable 0.00 20.00",
 		"adjustment accrual '=outlet accrued 20.00 0.00", "adjustment accrual '=outlet 06110 0.00 20.00",
 		"current payment  payable 12.00 0.00", "current payment  cash 0.00 12.00",
-	}, journal("2026-04"))
-	require.Equal(t, preview, b.must("journal", "2026-03"))
-	require.Regexp(t, `^2026-04\t.*\n2026-03\t.*\n$`, b.must("months"))
+	}, journal("2015-04"))
+	require.Equal(t, preview, b.must("journal", "2015-03"))
+	require.Regexp(t, `^2015-04\t.*\n2015-03\t.*\n$`, b.must("months"))
 }
 
 func TestMonthCannotBeClosedBeforeItEnds(t *testing.T) {
@@ -138,5 +138,5 @@ func TestMonthCannotBeClosedBeforeItEnds(t *testing.T) {
 	b.buy(label{n: 1})
 	month := time.Now().AddDate(0, 0, 3).Format("2006-01")
 	require.Contains(t, b.command("close", month).stderr, "has not ended yet")
-	require.Contains(t, b.must("close", "2026-03"), "-8.40", "a carrier that was never reconciled is accrued with the default rules")
+	require.Contains(t, b.must("close", "2015-03"), "-8.40", "a carrier that was never reconciled is accrued with the default rules")
 }

@@ -12,7 +12,7 @@ func TestAClaimThatEndsWithoutACreditMustBeWithdrawn(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	config := b.nightlyConfig("")
-	b.bill("I1", "2026-03-09", "freight 1 8.40", "freight 2 8.40", "freight 3 8.40")
+	b.bill("I1", "2015-03-09", "freight 1 8.40", "freight 2 8.40", "freight 3 8.40")
 	b.nightly(config, 10)
 	moot, credited, undecided := b.findingID(tracking(1)), b.findingID(tracking(2)), b.findingID(tracking(3))
 	b.decide("dispute", moot)
@@ -21,7 +21,7 @@ func TestAClaimThatEndsWithoutACreditMustBeWithdrawn(t *testing.T) {
 
 	b.buy(label{n: 1})
 	b.buy(label{n: 3})
-	b.bill("C1", "2026-03-11", "freight 2 -8.40")
+	b.bill("C1", "2015-03-11", "freight 2 -8.40")
 	night := b.nightly(config, 11, "--full")
 	require.Equal(t, exitClean, night.status)
 	require.Contains(t, night.stdout, "no longer makes 1 claim.")
@@ -36,7 +36,7 @@ func TestAClaimStandsForWhatItsNewFindingWithholds(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	config := b.nightlyConfig("")
-	b.bill("I1", "2026-03-09", "freight 1 30.00")
+	b.bill("I1", "2015-03-09", "freight 1 30.00")
 	b.nightly(config, 10)
 	b.decide("dispute", b.findingID("billed_no_label"))
 
@@ -48,7 +48,7 @@ func TestAClaimStandsForWhatItsNewFindingWithholds(t *testing.T) {
 	require.Contains(t, b.must("disputes", "to-withdraw"), "30.00 USD\ttrue\t10.00 USD\n")
 	require.Contains(t, b.nightly(config, 11).stdout, "no longer makes 1 claim.", "a change between two nights is reported")
 
-	b.bill("C1", "2026-03-12", "adjustment 1 -5.00")
+	b.bill("C1", "2015-03-12", "adjustment 1 -5.00")
 	b.nightly(config, 12)
 	require.Contains(t, b.must("disputes", "to-withdraw"), "30.00 USD\ttrue\t10.00 USD")
 	b.decide("ack", overcharge)
@@ -62,7 +62,7 @@ func TestOnlyTheAcknowledgedPartOfADividedClaimIsWithdrawn(t *testing.T) {
 		b.buy(label{n: n, cents: 1000})
 	}
 	config := b.nightlyConfig("")
-	b.bill("I1", "2026-03-09", slices.Concat(numbered("freight %d 10.40", 1, 30), numbered("unknown %d 1.50", 1, 5))...)
+	b.bill("I1", "2015-03-09", slices.Concat(numbered("freight %d 10.40", 1, 30), numbered("unknown %d 1.50", 1, 5))...)
 	b.nightly(config, 10)
 	whole := b.findingID("small_differences")
 	b.decide("dispute", whole)

@@ -31,12 +31,12 @@ func (b *bundle) nightlyConfig(more string) string {
 
 func (b *bundle) nightly(config string, day int, args ...string) result {
 	b.t.Helper()
-	return b.command(append([]string{"nightly", "--config=" + config, fmt.Sprintf("--as-of=2026-03-%02d", day)}, args...)...)
+	return b.command(append([]string{"nightly", "--config=" + config, fmt.Sprintf("--as-of=2015-03-%02d", day)}, args...)...)
 }
 
 func (b *bundle) summary(day int) (s nightly.Summary) {
 	b.t.Helper()
-	require.NoError(b.t, json.Unmarshal([]byte(b.reported(fmt.Sprintf("2026-03-%02d/nightly.json", day))), &s))
+	require.NoError(b.t, json.Unmarshal([]byte(b.reported(fmt.Sprintf("2015-03-%02d/nightly.json", day))), &s))
 	return s
 }
 
@@ -54,11 +54,11 @@ func TestNightlyCoversAllCarriers(t *testing.T) {
 		require.Len(t, b.summary(20+night).Carriers, 6)
 		require.Equal(t, files, b.summary(20 + night).Sources[0].NewFiles)
 	}
-	require.Equal(t, "67.05", b.table("2026-03-21/fedex/invoices.csv")[0]["matched"])
+	require.Equal(t, "67.05", b.table("2015-03-21/fedex/invoices.csv")[0]["matched"])
 
-	b.exec(`UPDATE labels SET void_state = 'voided', voided_at = '2026-03-22 10:00Z' WHERE order_id = 9001`)
+	b.exec(`UPDATE labels SET void_state = 'voided', voided_at = '2015-03-22 10:00Z' WHERE order_id = 9001`)
 	require.Empty(t, b.nightly(config, 22).stderr)
-	require.Equal(t, "void_credit_missing", b.table("2026-03-22/fedex/exceptions.csv")[0]["kind"], "a matched label is examined again")
+	require.Equal(t, "void_credit_missing", b.table("2015-03-22/fedex/exceptions.csv")[0]["kind"], "a matched label is examined again")
 }
 
 func TestNightlyWaitsForAnotherEvaluation(t *testing.T) {
@@ -96,8 +96,8 @@ func TestFailingSourceIsNeverClean(t *testing.T) {
 	for range 2 {
 		require.Equal(t, exitInput, b.nightly(config, 20).status)
 		require.Equal(t, exitInput, b.summary(20).Carriers[0].ExitStatus)
-		require.Equal(t, "8.40", b.table("2026-03-20/sim/invoices.csv")[0]["matched"])
-		b.decide("ack", b.table("2026-03-20/sim/exceptions.csv")[0]["finding_id"])
+		require.Equal(t, "8.40", b.table("2015-03-20/sim/invoices.csv")[0]["matched"])
+		b.decide("ack", b.table("2015-03-20/sim/exceptions.csv")[0]["finding_id"])
 	}
 	require.Zero(t, b.gauge("last_success_timestamp_seconds"))
 	require.NoError(t, os.Mkdir(missing, 0o700))
@@ -175,10 +175,10 @@ notify:
 
 	got := b.nightly(config, 20)
 	require.Equal(t, exitFindings, got.status, got)
-	require.Contains(t, <-box, "sim: needs review, 1 to review, 1.50 USD open, earliest deadline 2026-03-25")
-	require.JSONEq(t, b.reported("2026-03-20/nightly.json"), <-hooks)
+	require.Contains(t, <-box, "sim: needs review, 1 to review, 1.50 USD open, earliest deadline 2015-03-25")
+	require.JSONEq(t, b.reported("2015-03-20/nightly.json"), <-hooks)
 	require.InDelta(t, 1.5, b.gauge("open_amount"), 0)
-	require.InDelta(t, time.Date(2026, 3, 25, 0, 0, 0, 0, time.UTC).Unix(), b.gauge("dispute_deadline_timestamp_seconds"), 0)
+	require.InDelta(t, time.Date(2015, 3, 25, 0, 0, 0, 0, time.UTC).Unix(), b.gauge("dispute_deadline_timestamp_seconds"), 0)
 
 	b.env["HOOK_SECRET"] = ""
 	got = b.nightly(config, 21)
@@ -202,7 +202,7 @@ func TestNightlyCollectsShipEngineReports(t *testing.T) {
 	}))
 	defer server.Close()
 	b.nightly(b.nightlyConfig(`- shipengine: {base_url: "`+server.URL+`", api_key_env: SE_KEY}`), 20)
-	require.Equal(t, "1.20", b.table("2026-03-20/shipengine/invoices.csv")[0]["adjustments"])
+	require.Equal(t, "1.20", b.table("2015-03-20/shipengine/invoices.csv")[0]["adjustments"])
 }
 
 func TestNightlyConfigErrors(t *testing.T) {
@@ -227,7 +227,7 @@ func TestNextRunFollowsTheLocalClock(t *testing.T) {
 	t.Parallel()
 	zone, err := time.LoadLocation("America/Chicago")
 	require.NoError(t, err)
-	now := time.Date(2026, 3, 7, 23, 30, 0, 0, zone)
+	now := time.Date(2015, 3, 7, 23, 30, 0, 0, zone)
 	require.Equal(t, 23*time.Hour, nextRun(now, now).Sub(now))
 	require.Equal(t, now, nextRun(now.Add(-time.Minute), now))
 }

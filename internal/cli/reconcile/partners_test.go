@@ -30,7 +30,7 @@ func (b *bundle) fedexBill(number string, dollars int, labels ...int) {
 	text := "Bill to Account Number,Invoice Date,Invoice Number,Original Amount Due,Express or Ground Tracking ID," +
 		"Transportation Charge Amount,Net Charge Amount,Shipment Date,Tracking ID Charge Description,Tracking ID Charge Amount\n"
 	for _, n := range labels {
-		text += fmt.Sprintf("510087020,20260312,%s,%d.00,%s,%d.00,%[4]d.00,20260302,,\n", number, dollars*len(labels), tracking(n), dollars)
+		text += fmt.Sprintf("510087020,20150312,%s,%d.00,%s,%d.00,%[4]d.00,20150302,,\n", number, dollars*len(labels), tracking(n), dollars)
 	}
 	b.file(number+".csv", text)
 }
@@ -38,7 +38,7 @@ func (b *bundle) fedexBill(number string, dollars int, labels ...int) {
 func (b *bundle) walletLog(amounts ...string) {
 	text := "created_at,id,status,source_type,target_type,charge_type,amount,tracking_code\n"
 	for i, amount := range amounts {
-		text += fmt.Sprintf("2026-03-01T12:00:00Z,paylog_%d,complete,user,easypost,service_fee,$%s,%s\n", i, amount, tracking(i+1))
+		text += fmt.Sprintf("2015-03-01T12:00:00Z,paylog_%d,complete,user,easypost,service_fee,$%s,%s\n", i, amount, tracking(i+1))
 	}
 	b.file("payments.csv", text)
 }
@@ -48,7 +48,7 @@ func TestWarehousesShareTheirInvoices(t *testing.T) {
 	b := setup(t)
 	b.fedexBill("F1", 12, 1)
 	require.Equal(t, exitClean, b.nightly(b.nightlyConfig("carriers: "+b.entries("west fedex 510087020")), 20).status)
-	b.must("payments", "record", "F1", "--amount=12", "--reference=r", "--date=2026-03-20")
+	b.must("payments", "record", "F1", "--amount=12", "--reference=r", "--date=2015-03-20")
 
 	config := b.nightlyConfig("carriers: " + b.entries("west fedex 510087020", "east fedex 510087020", "other ups 510087020") +
 		"\nrules: " + b.rulesFile("carriers: {east: {tolerances: {price: {}}}}"))

@@ -23,9 +23,9 @@ func (b *bundle) refuses(args []string, texts ...string) {
 func TestRefundOnAWithdrawnInvoice(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	b.bill("I1", "2026-03-09", "invoice_level - 100.00")
+	b.bill("I1", "2015-03-09", "invoice_level - 100.00")
 	b.run()
-	b.must("payments", "record", "I1", "--amount=100", "--reference=paid", "--date=2026-04-01")
+	b.must("payments", "record", "I1", "--amount=100", "--reference=paid", "--date=2015-04-01")
 	b.must("files", "withdraw", "I1.csv", "--why=not ours")
 	require.Equal(t, []string{"I1 0.00 -100.00"}, b.owed())
 	for _, says := range []string{"is recorded", "was already recorded"} {
@@ -41,27 +41,27 @@ func TestRefundOnAWithdrawnInvoice(t *testing.T) {
 func TestEarlyPaymentNeedsConfirmation(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	b.bill("I1", "2026-03-09", "invoice_level - 100.00")
+	b.bill("I1", "2015-03-09", "invoice_level - 100.00")
 	b.run()
 	pay := func(amount, date string, more ...string) []string {
 		return append([]string{"payments", "record", "I1", "--amount=" + amount, "--reference=" + date, "--date=" + date}, more...)
 	}
-	b.refuses(pay("10", "2016-03-20"), "3641 days before invoice I1 of 2026-03-09", "(--early)")
-	b.refuses(pay("10", "2026-01-07", "--overpay"), "61 days before", "(--early)")
-	b.refuses(pay("101", "2016-03-20"), "left to pay", "days before", "(--overpay and --early)")
-	b.refuses(pay("101", "2016-03-20", "--early"), "(--overpay)")
+	b.refuses(pay("10", "2005-03-20"), "3641 days before invoice I1 of 2015-03-09", "(--early)")
+	b.refuses(pay("10", "2015-01-07", "--overpay"), "61 days before", "(--early)")
+	b.refuses(pay("101", "2005-03-20"), "left to pay", "days before", "(--overpay and --early)")
+	b.refuses(pay("101", "2005-03-20", "--early"), "(--overpay)")
 	require.Zero(t, b.count("invoice_payments"))
-	b.must(pay("10", "2026-03-05")...)
-	b.must(pay("10", "2026-01-08")...)
-	b.must(pay("10", "2016-03-20", "--early")...)
-	b.must(pay("10", "2016-03-20")...) // A repeat needs no confirmation.
+	b.must(pay("10", "2015-03-05")...)
+	b.must(pay("10", "2015-01-08")...)
+	b.must(pay("10", "2005-03-20", "--early")...)
+	b.must(pay("10", "2005-03-20")...) // A repeat needs no confirmation.
 	require.Equal(t, []string{"I1 0.00 70.00"}, b.owed())
 }
 
 func TestDifferences(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	b.bill("I1", "2026-03-09", "invoice_level - 100.00")
+	b.bill("I1", "2015-03-09", "invoice_level - 100.00")
 	b.run()
 	difference := func(amount string, more ...string) []string {
 		return append([]string{"payments", "difference", "I1", "--amount=" + amount, "--why=2% discount"}, more...)
@@ -91,8 +91,8 @@ func TestDifferences(t *testing.T) {
 func withHold(t *testing.T) *bundle {
 	t.Helper()
 	b := setup(t)
-	b.bill("I1", "2026-03-09", "invoice_level - 100.00", "freight UNKNOWN 40.00")
-	b.bill("I2", "2026-03-16", "invoice_level - 100.00")
+	b.bill("I1", "2015-03-09", "invoice_level - 100.00", "freight UNKNOWN 40.00")
+	b.bill("I2", "2015-03-16", "invoice_level - 100.00")
 	b.run()
 	return b
 }
@@ -101,10 +101,10 @@ func TestPayingInFullDoesNotLowerTheNextInvoice(t *testing.T) {
 	t.Parallel()
 	for name, pay := range map[string]func(b *bundle, number, amount string) []string{
 		"Singly": func(_ *bundle, number, amount string) []string {
-			return []string{"payments", "record", number, "--amount=" + amount, "--reference=" + amount, "--date=2026-03-20"}
+			return []string{"payments", "record", number, "--amount=" + amount, "--reference=" + amount, "--date=2015-03-20"}
 		},
 		"InAFile": func(b *bundle, number, amount string) []string {
-			return b.importArgs(paymentsHeader + number + "," + amount + ",2026-03-20," + amount + "\n")
+			return b.importArgs(paymentsHeader + number + "," + amount + ",2015-03-20," + amount + "\n")
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -120,7 +120,7 @@ func TestPayingInFullDoesNotLowerTheNextInvoice(t *testing.T) {
 			b.run()
 			require.Equal(t, []string{"0.00", "100.00"}, b.columns(b.reported("invoices.csv"), "to_pay"))
 
-			b.bill("CN", "2026-03-23", "adjustment UNKNOWN -40.00")
+			b.bill("CN", "2015-03-23", "adjustment UNKNOWN -40.00")
 			b.run()
 			require.Equal(t, []string{"CN 0.00 0.00", "I2 0.00 60.00", "I1 0.00 0.00"}, b.owed())
 			b.must(pay(b, "I2", "100.00")...)
@@ -140,7 +140,7 @@ func TestOpeningInvoiceNeverBecomesPayable(t *testing.T) {
 			}
 			b.must("payments", "record", "I2", "--amount=30", "--reference=first instalment")
 			for range 2 {
-				b.must("payments", "opening", "--carrier=sim", "--through=2026-03-31", "--why=paid")
+				b.must("payments", "opening", "--carrier=sim", "--through=2015-03-31", "--why=paid")
 				require.Equal(t, []string{"I2 0.00 70.00", "I1 40.00 0.00"}, b.owed())
 			}
 			b.must("findings", "ack", testdb.Value[string](t, b.pool, `SELECT finding_id FROM findings WHERE hold_cents > 0`), "--why=ours")
@@ -151,6 +151,6 @@ func TestOpeningInvoiceNeverBecomesPayable(t *testing.T) {
 
 func TestChecklistGivesTheWithheldAmount(t *testing.T) {
 	t.Parallel()
-	got := withHold(t).command("close", "2026-03", "--preview")
+	got := withHold(t).command("close", "2015-03", "--preview")
 	require.Contains(t, got.stdout+got.stderr, "1 finding still needs review. The undecided amount is 40.00 USD.")
 }

@@ -106,7 +106,7 @@ func (b *bundle) books() string {
 		SELECT array_agg((finding_id, carrier, kind, invoice_no, tracking_no, billed_cents, difference_cents, provisional)::text ORDER BY finding_id)
 		FROM findings WHERE state <> 'cleared'`)
 	for _, name := range []string{"sim", "acme", "usps", "easypost"} {
-		dir := "2026-03-31/" + name + "/"
+		dir := "2015-03-31/" + name + "/"
 		var summary map[string]jsontext.Value
 		require.NoError(b.t, json.Unmarshal([]byte(b.reported(dir+report.SummaryName)), &summary))
 		text = append(text, b.reported(dir+report.InvoicesName), b.reported(dir+report.AccrualsName), string(summary["rollforward"]), string(summary["claims"]))

@@ -26,7 +26,7 @@ func (b *bundle) toReview() (found []string) {
 func (b *bundle) payAndHold(day int, carrier string) (sums string) {
 	b.t.Helper()
 	var pay, hold []string
-	for _, i := range b.table(fmt.Sprintf("2026-03-%02d/%s/invoices.csv", day, carrier)) {
+	for _, i := range b.table(fmt.Sprintf("2015-03-%02d/%s/invoices.csv", day, carrier)) {
 		pay, hold = append(pay, i["pay"]), append(hold, i["hold"])
 	}
 	require.NoError(b.t, b.pool.QueryRow(b.t.Context(),
@@ -43,28 +43,28 @@ func TestPiecesOnDifferentInvoices(t *testing.T) {
 	b.exec(`UPDATE labels SET pieces = 3`)
 	b.exec(`INSERT INTO label_pieces SELECT label_id, n, left(tracking_no, 1) || n, '' FROM labels, generate_series(1, 3) AS n`)
 	config := b.nightlyConfig("")
-	b.bill("I1", "2026-03-09", "freight A1 45.00", "freight B1 30.00", "freight B2 30.00", "freight B2 30.00",
+	b.bill("I1", "2015-03-09", "freight A1 45.00", "freight B1 30.00", "freight B2 30.00", "freight B2 30.00",
 		"freight C1 30.00", "freight C2 30.00", "freight C3 30.00")
-	b.bill("C1", "2026-03-12", "adjustment A1 -15.00")
-	b.bill("D1", "2026-03-13", "duty C1 20.00", "duty C2 20.00")
+	b.bill("C1", "2015-03-12", "adjustment A1 -15.00")
+	b.bill("D1", "2015-03-13", "duty C1 20.00", "duty C2 20.00")
 	b.nightly(config, 13)
-	b.bill("I2", "2026-03-16", "freight A2 30.00", "freight A3 30.00", "freight B3 30.00")
-	b.bill("D2", "2026-03-19", "duty C3 20.00")
+	b.bill("I2", "2015-03-16", "freight A2 30.00", "freight A3 30.00", "freight B3 30.00")
+	b.bill("D2", "2015-03-19", "duty C3 20.00")
 	b.nightly(config, 31)
 	require.Equal(t, "330.00 30.00", b.payAndHold(31, "sim"))
 	require.Equal(t, []string{"billed_twice B2"}, b.toReview())
-	require.Equal(t, []string{"B2 30.00"}, b.columns(b.reported("2026-03-31/sim/disputes-sim-SIM-1.csv"), "tracking_no", "amount_claimed"))
+	require.Equal(t, []string{"B2 30.00"}, b.columns(b.reported("2015-03-31/sim/disputes-sim-SIM-1.csv"), "tracking_no", "amount_claimed"))
 }
 
 func TestAReturnToSenderIsNotClaimedUnasked(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	b.buy(label{n: 1, cents: 1000, tracking: "T3"})
-	b.bill("I1", "2026-03-09", "freight T3 10.00", "return T3 7.00")
+	b.bill("I1", "2015-03-09", "freight T3 10.00", "return T3 7.00")
 	b.nightly(b.nightlyConfig(""), 31)
 	require.Equal(t, "10.00 7.00", b.payAndHold(31, "sim"))
 	require.Equal(t, []string{"adjustment T3"}, b.toReview())
-	require.NoFileExists(t, b.out+"/2026-03-31/sim/disputes-sim-SIM-1.csv")
+	require.NoFileExists(t, b.out+"/2015-03-31/sim/disputes-sim-SIM-1.csv")
 }
 
 func TestImportTaxIsJudgedLikeDuty(t *testing.T) {
@@ -72,8 +72,8 @@ func TestImportTaxIsJudgedLikeDuty(t *testing.T) {
 	b := setup(t)
 	b.buy(label{n: 1, cents: 1000, tracking: "T1"})
 	b.buy(label{n: 2, cents: 1000, tracking: "T2"})
-	b.bill("I1", "2026-03-09", "freight T1 10.00", "import_tax T1 40.00", "freight T2 10.00", "import_tax T2 1000.01")
-	b.bill("I2", "2026-03-16", "import_tax T1 40.00")
+	b.bill("I1", "2015-03-09", "freight T1 10.00", "import_tax T1 40.00", "freight T2 10.00", "import_tax T2 1000.01")
+	b.bill("I2", "2015-03-16", "import_tax T1 40.00")
 	b.nightly(b.nightlyConfig(""), 31)
 	require.Equal(t, "60.00 1040.01", b.payAndHold(31, "sim"))
 	require.Equal(t, []string{"billed_twice T1", "tax_or_duty T2"}, b.toReview())
@@ -87,9 +87,9 @@ func upsSummary(rows ...string) string {
 		case strings.HasPrefix(row, "="):
 			text += ",,," + row[1:] + ",,,,\n"
 		case strings.Contains(row, "1Z"):
-			text += "A1B2C3,000116,03/14/2026," + row + ",Outbound/Shipping API\n"
+			text += "A1B2C3,000116,03/14/2015," + row + ",Outbound/Shipping API\n"
 		default:
-			text += "A1B2C3,000116,03/14/2026," + row + ",\n"
+			text += "A1B2C3,000116,03/14/2015," + row + ",\n"
 		}
 	}
 	return text
@@ -120,7 +120,7 @@ func TestTheUPSIncentiveCredit(t *testing.T) {
 			b.file("summary.csv", upsSummary(rows...))
 			require.Equal(t, exitClean, b.nightly(b.nightlyConfig(""), 31).status, b.toReview())
 			require.Equal(t, "47.50 0.00", b.payAndHold(31, "ups"))
-			require.Equal(t, name == "NoTotal", strings.Contains(b.reported("2026-03-31/ups/report.html"), "Incentive Credit was deducted"))
+			require.Equal(t, name == "NoTotal", strings.Contains(b.reported("2015-03-31/ups/report.html"), "Incentive Credit was deducted"))
 		})
 	}
 }
@@ -165,7 +165,7 @@ func TestAColumnMapWithAVATColumn(t *testing.T) {
 	b := setup(t)
 	b.buy(label{n: 1, cents: 4000, tracking: "T1"})
 	b.buy(label{n: 2, cents: 6000, tracking: "T2"})
-	b.file("I1.csv", "Invoice,Date,Parcel,Net,VAT\nI1,2026-03-09,T1,40.00,8.00\nI1,2026-03-09,T2,60.00,12.00\n")
+	b.file("I1.csv", "Invoice,Date,Parcel,Net,VAT\nI1,2015-03-09,T1,40.00,8.00\nI1,2015-03-09,T2,60.00,12.00\n")
 	columns := b.rulesFile("columns: {invoice_no: Invoice, invoice_date: Date, tracking_no: Parcel, amount: Net}\namounts: {VAT: tax}\n" +
 		"constants: {carrier: sim, account: SIM-1, currency: USD, kind: freight}\n")
 	require.Equal(t, exitClean, b.nightly(b.nightlyConfig("  columns: "+columns), 31).status)
@@ -183,20 +183,20 @@ func TestOneSurchargeForAWholeInvoice(t *testing.T) {
 		require.Equal(t, sums, b.payAndHold(day, "sim"))
 		require.Equal(t, findings, b.toReview())
 	}
-	b.bill("I1", "2026-03-09", "freight T1 40.00", "freight T2 60.00", "fuel - 10.00")
+	b.bill("I1", "2015-03-09", "freight T1 40.00", "freight T2 60.00", "fuel - 10.00")
 	night(9, "40.00 70.00", "billed_no_label", "billed_no_label T2", "under_billed T1")
 	night(10, "40.00 70.00", "billed_no_label", "billed_no_label T2", "under_billed T1")
 
 	// The label is recorded later, and with it the sums agree.
 	b.buy(label{n: 2, cents: 6600, tracking: "T2"})
-	b.exec(`UPDATE reconcile_checkpoints SET checkpoint = jsonb_set(checkpoint, '{Watermark}', '"2026-02-01T00:00:00Z"') - 'Bought'`)
+	b.exec(`UPDATE reconcile_checkpoints SET checkpoint = jsonb_set(checkpoint, '{Watermark}', '"2015-02-01T00:00:00Z"') - 'Bought'`)
 	night(11, "110.00 0.00")
 
-	b.bill("I2", "2026-03-12", "fuel T1 4.00")
+	b.bill("I2", "2015-03-12", "fuel T1 4.00")
 	night(12, "110.00 4.00", "late_adjustment T1")
 
 	b.buy(label{n: 3, cents: 1100, tracking: "T3", boughtAt: bought.AddDate(0, 0, 12)})
-	b.bill("I3", "2026-03-16", "freight T3 10.00", "fuel - 1.50")
+	b.bill("I3", "2015-03-16", "freight T3 10.00", "fuel - 1.50")
 	night(16, "120.00 5.50", "billed_no_label", "late_adjustment T1", "under_billed T3")
 	b.nightly(config, 17, "--full")
 	require.Equal(t, "120.00 5.50", b.payAndHold(17, "sim"))
@@ -207,7 +207,7 @@ func TestANightUsesARememberedMap(t *testing.T) {
 	b := setup(t)
 	weekly := func(n int) string {
 		b.buy(label{n: n, cents: 4000})
-		return fmt.Sprintf("Invoice,Date,Parcel,Net,VAT\nI%d,2026-03-09,%s,40.00,8.00\n", n, tracking(n))
+		return fmt.Sprintf("Invoice,Date,Parcel,Net,VAT\nI%d,2015-03-09,%s,40.00,8.00\n", n, tracking(n))
 	}
 	// choose imports a file as the console does.
 	choose := func(content string, amounts map[string]string) {

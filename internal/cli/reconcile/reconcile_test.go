@@ -24,7 +24,7 @@ func plantEverything(b *bundle) {
 	b.buy(label{n: 6, voidedAt: bought.AddDate(0, 0, 1)})
 	b.buy(label{n: 7, voidedAt: bought.AddDate(0, 0, 1)})
 	b.buy(label{n: 8})
-	b.buy(label{n: 9, boughtAt: time.Date(2026, 3, 30, 9, 0, 0, 0, time.UTC)})
+	b.buy(label{n: 9, boughtAt: time.Date(2015, 3, 30, 9, 0, 0, 0, time.UTC)})
 	b.intent(label{n: 10}, "in_doubt")
 	b.invoiceFile("a-first.csv", "INV-1", "79.99",
 		row{tracking: tracking(1), ref: reference(1), amount: "8.40"},
@@ -112,15 +112,15 @@ func TestRunIsCleanWhenAllIsWell(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	b.buy(label{n: 1})
-	b.buy(label{n: 2, boughtAt: time.Date(2026, 3, 31, 23, 59, 0, 0, time.UTC)})
-	b.buy(label{n: 3, boughtAt: time.Date(2026, 4, 1, 0, 0, 0, 0, time.UTC)})
+	b.buy(label{n: 2, boughtAt: time.Date(2015, 3, 31, 23, 59, 0, 0, time.UTC)})
+	b.buy(label{n: 3, boughtAt: time.Date(2015, 4, 1, 0, 0, 0, 0, time.UTC)})
 	b.invoiceFile("march.csv", "INV-1", "8.40", row{tracking: tracking(1), amount: "8.40"})
 	got := b.run()
 	require.Equal(t, exitClean, got.status, got.stdout+got.stderr)
 	require.Equal(t, []string{"info pending SIM000002 -8.40"}, b.exceptions(),
 		"a label bought after the as-of day is not looked at")
 	require.Empty(t, b.exceptionRows()[0]["state"])
-	require.Regexp(t, `new +0\n`, b.run("--as-of=2026-04-01").stdout, "what is for the record is not new every night")
+	require.Regexp(t, `new +0\n`, b.run("--as-of=2015-04-01").stdout, "what is for the record is not new every night")
 }
 
 func TestRunShowsErrorsBeforeWarnings(t *testing.T) {
@@ -147,7 +147,7 @@ func TestRunExpectsLabelsSinceADay(t *testing.T) {
 		row{tracking: tracking(1), amount: "8.40"}, row{tracking: tracking(3), amount: "8.40"})
 	require.Equal(t, exitFindings, b.run().status)
 	require.Equal(t, []string{"warning never_billed SIM000002 -8.40"}, b.exceptions())
-	require.Equal(t, exitClean, b.run("--since=2026-03-01").status)
+	require.Equal(t, exitClean, b.run("--since=2015-03-01").status)
 	require.Empty(t, b.exceptions(), "a label that is billed is matched however old it is")
 }
 
@@ -155,7 +155,7 @@ func TestRunCountsDaysInTheZone(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	// Nine in the evening of the 30th in Chicago, the 31st in UTC.
-	b.buy(label{n: 1, boughtAt: time.Date(2026, 3, 31, 2, 0, 0, 0, time.UTC)})
+	b.buy(label{n: 1, boughtAt: time.Date(2015, 3, 31, 2, 0, 0, 0, time.UTC)})
 	b.buy(label{n: 2})
 	b.invoiceFile("march.csv", "INV-1", "8.40", row{tracking: tracking(2), amount: "8.40"})
 	b.run("--grace=1")
@@ -192,6 +192,7 @@ func TestRunChecksOurOwnRecords(t *testing.T) {
 	// Inside the retention by the database's own clock.
 	asOf := "--as-of=" + time.Now().UTC().AddDate(0, 0, 1).Format(time.DateOnly)
 	fresh := time.Now().Add(-time.Hour)
+	earlier := fresh.AddDate(0, 0, -30) // Beyond the retention, but within the grace days.
 	for _, tt := range []struct {
 		name  string
 		plant func(b *bundle)
@@ -204,22 +205,22 @@ func TestRunChecksOurOwnRecords(t *testing.T) {
 			[]string{"error label_without_key no_key_record_inside_the_retention"},
 		},
 		{
-			"KeyNotCompleted", func(b *bundle) { b.buy(label{n: 2, key: "started"}) },
+			"KeyNotCompleted", func(b *bundle) { b.buy(label{n: 2, boughtAt: earlier, key: "started"}) },
 			[]string{"error label_without_key key_is_not_completed"},
 		},
 		{
-			"KeySaysRefused", func(b *bundle) { b.buy(label{n: 2, key: "refused"}) },
+			"KeySaysRefused", func(b *bundle) { b.buy(label{n: 2, boughtAt: earlier, key: "refused"}) },
 			[]string{"error label_without_key key_answers_something_else_than_bought"},
 		},
 		{
 			"AnswerNamesAnotherLabel",
 			func(b *bundle) {
-				b.buy(label{n: 2, key: "completed", answer: `{"label_id":"x","tracking_no":"SIM000002"}`})
+				b.buy(label{n: 2, boughtAt: earlier, key: "completed", answer: `{"label_id":"x","tracking_no":"SIM000002"}`})
 			},
 			[]string{"error key_label_mismatch saved_answer_names_another_label"},
 		},
 		{
-			"AnswerIsNoJSON", func(b *bundle) { b.buy(label{n: 2, key: "completed", answer: `{"label_id`}) },
+			"AnswerIsNoJSON", func(b *bundle) { b.buy(label{n: 2, boughtAt: earlier, key: "completed", answer: `{"label_id`}) },
 			[]string{"error key_label_mismatch saved_answer_cannot_be_read"},
 		},
 		{
@@ -237,7 +238,7 @@ func TestRunChecksOurOwnRecords(t *testing.T) {
 		{
 			"IntentNotPurchased",
 			func(b *bundle) {
-				l := b.buy(label{n: 2})
+				l := b.buy(label{n: 2, boughtAt: earlier})
 				b.exec(`UPDATE label_intents
 					SET state = 'pending', label_id = NULL, finished_at = NULL
 					WHERE intent_id = $1`, l.intentID())
@@ -247,7 +248,7 @@ func TestRunChecksOurOwnRecords(t *testing.T) {
 		{
 			"IntentWithoutLabel",
 			func(b *bundle) {
-				l := b.buy(label{n: 2})
+				l := b.buy(label{n: 2, boughtAt: earlier})
 				b.exec(`DELETE FROM labels WHERE label_id = $1`, l.labelID())
 			},
 			[]string{"error intent_without_label no_label_for_this_record"},
@@ -292,8 +293,8 @@ func TestRunRefusesUsage(t *testing.T) {
 		args []string
 		says string
 	}{
-		{"AsOf", []string{"--as-of=31.03.2026"}, "--as-of"},
-		{"SinceAfterAsOf", []string{"--since=2026-04-01"}, "--since"},
+		{"AsOf", []string{"--as-of=31.03.2015"}, "--as-of"},
+		{"SinceAfterAsOf", []string{"--since=2015-04-01"}, "--since"},
 		{"Format", []string{"--format=xml"}, "auto, neutral"},
 		{"Grace", []string{"--grace=-2"}, "--grace"},
 		{"KeyTTL", []string{"--key-ttl=0s"}, "--key-ttl"},
@@ -319,7 +320,7 @@ func TestRunRefusesUsage(t *testing.T) {
 	t.Run("NoDatabaseURL", func(t *testing.T) {
 		t.Parallel()
 		var stderr strings.Builder
-		status := Run(t.Context(), []string{"run", "--carrier=sim", "--as-of=2026-03-31", "--out=" + b.out, good},
+		status := Run(t.Context(), []string{"run", "--carrier=sim", "--as-of=2015-03-31", "--out=" + b.out, good},
 			func(string) string { return "" }, &stderr, &stderr)
 		require.Equal(t, exitUsage, status)
 		require.Contains(t, stderr.String(), "DATABASE_URL is not set")
@@ -376,7 +377,7 @@ func TestRunRefusesInputsWithNothingToJudge(t *testing.T) {
 func TestRunPassesOverNoInvoiceForItsName(t *testing.T) {
 	t.Parallel()
 	one := row{tracking: tracking(1), amount: "8.40"}
-	again := printInvoiceFile("INV-2", "2026-03-22", "8.40", one)
+	again := printInvoiceFile("INV-2", "2015-03-22", "8.40", one)
 	for _, tt := range []struct {
 		name, content string
 		want          []string
@@ -433,7 +434,7 @@ func TestRunReportsInputsItCannotRelyOn(t *testing.T) {
 			"OtherCarrier",
 			func(b *bundle) {
 				b.invoiceFile("a.csv", "INV-1", "8.40", good)
-				b.file("b.csv", strings.ReplaceAll(printInvoiceFile("INV-2", "2026-03-15", "1.00",
+				b.file("b.csv", strings.ReplaceAll(printInvoiceFile("INV-2", "2015-03-15", "1.00",
 					row{tracking: "X", amount: "1.00"}), ",sim,", ",other,"))
 			},
 			[]string{"error row_rejected"},
@@ -494,7 +495,7 @@ func TestRunIsInterrupted(t *testing.T) {
 	cancel()
 	var out strings.Builder
 	status := Run(ctx, []string{
-		"run", "--carrier=sim", "--as-of=2026-03-31", "--out=" + b.out, "--database-url=" + b.url, file,
+		"run", "--carrier=sim", "--as-of=2015-03-31", "--out=" + b.out, "--database-url=" + b.url, file,
 	},
 		func(string) string { return "" }, &out, &out)
 	require.Equal(t, exitInternal, status)

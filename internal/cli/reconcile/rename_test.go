@@ -20,7 +20,7 @@ func TestRenamedAccountIsReconciledUnderItsID(t *testing.T) {
 	got := b.nightly(b.nightlyConfig("  carrier: main"), 20)
 	require.Equal(t, exitClean, got.status, got)
 	require.Len(t, b.summary(20).Carriers, 1)
-	require.Equal(t, "8.40", b.table("2026-03-20/sim/invoices.csv")[0]["matched"])
+	require.Equal(t, "8.40", b.table("2015-03-20/sim/invoices.csv")[0]["matched"])
 
 	b.file("a.csv", strings.ReplaceAll(priced("8.40"), "sim,", "main,")) // A file may use the new name too.
 	got = b.run("--carrier=main")
@@ -31,7 +31,7 @@ func TestRenamedAccountIsReconciledUnderItsID(t *testing.T) {
 func TestFindingsAreListedUnderEitherName(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	b.bill("I1", "2026-03-09", "freight Z9 4.00")
+	b.bill("I1", "2015-03-09", "freight Z9 4.00")
 	b.run()
 	_, err := accountid.Register(t.Context(), b.pool, []accountid.Account{{Name: "main", ID: "sim"}}, "test")
 	require.NoError(t, err)

@@ -26,7 +26,7 @@ func TestLateLineFindsTheEarlierHolderOfAnID(t *testing.T) {
 						fmt.Sprintf("%s,%s,%s,sim,SIM-1,USD,1,freight,%s,8.40,8.40\n", invoiceNo, date, shipped, named))
 				}
 				b.buy(label{n: 1, boughtAt: bought.AddDate(0, 0, -150)})
-				bill("I1", "2025-10-06", "2025-10-04", names[0])
+				bill("I1", "2014-10-06", "2014-10-04", names[0])
 				require.Equal(t, exitClean, b.nightly(config, 2).status)
 				for step := range strings.FieldsSeq(steps) {
 					switch step {
@@ -40,10 +40,10 @@ func TestLateLineFindsTheEarlierHolderOfAnID(t *testing.T) {
 				}
 				b.buy(label{n: 2, boughtAt: bought.AddDate(0, 0, 4)})
 				b.exec(`UPDATE labels SET carrier_label_id = 'C1' WHERE carrier_label_id = 'C2'`)
-				bill("I2", "2026-03-08", "2026-03-07", id)
+				bill("I2", "2015-03-08", "2015-03-07", id)
 				require.Equal(t, exitClean, b.nightly(config, 9).status)
 
-				bill("I3", "2026-03-10", "2025-10-04", names[1])
+				bill("I3", "2015-03-10", "2014-10-04", names[1])
 				for _, args := range [][]string{nil, {"--full"}} {
 					b.nightly(config, 31, args...)
 					require.Equal(t, []string{"I3 840 " + tracking(1)}, testdb.Column[string](t, b.pool,

@@ -22,7 +22,7 @@ func TestRunFollowsTheRulesFile(t *testing.T) {
 	b.buy(label{n: 1})
 	b.buy(label{n: 2})
 	b.buy(label{n: 3})
-	b.buy(label{n: 4, boughtAt: time.Date(2026, 3, 27, 9, 0, 0, 0, time.UTC)})
+	b.buy(label{n: 4, boughtAt: time.Date(2015, 3, 27, 9, 0, 0, 0, time.UTC)})
 	b.invoiceFile("march.csv", "INV-1", "27.20",
 		row{tracking: tracking(1), amount: "8.45"},
 		row{tracking: tracking(2), amount: "9.40"},
@@ -63,15 +63,15 @@ func TestAnInvoiceMissingInTheMiddleStaysMissing(t *testing.T) {
 	of := func(day string) {
 		b.file(day+".csv", printInvoiceFile("INV-"+day, day, "0.00", row{kind: "tax", amount: "0.00"}))
 	}
-	of("2026-03-01")
-	require.Equal(t, exitClean, b.run(rules, "--as-of=2026-03-08").status)
-	require.Equal(t, exitFindings, b.run(rules, "--as-of=2026-03-09").status)
+	of("2015-03-01")
+	require.Equal(t, exitClean, b.run(rules, "--as-of=2015-03-08").status)
+	require.Equal(t, exitFindings, b.run(rules, "--as-of=2015-03-09").status)
 	missing := b.exceptionRows()[0]["finding_id"]
-	of("2026-03-15")
-	require.Equal(t, exitFindings, b.run(rules, "--as-of=2026-03-16").status)
+	of("2015-03-15")
+	require.Equal(t, exitFindings, b.run(rules, "--as-of=2015-03-16").status)
 	require.Equal(t, "open", b.stateOf(missing))
-	of("2026-03-08")
-	require.Equal(t, exitClean, b.run(rules, "--as-of=2026-03-17").status)
+	of("2015-03-08")
+	require.Equal(t, exitClean, b.run(rules, "--as-of=2015-03-17").status)
 	require.Equal(t, "cleared", b.stateOf(missing))
 }
 
@@ -80,12 +80,12 @@ func TestADecisionAboutAMissingInvoiceCoversNoLaterOne(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	rules := "--rules=" + b.rulesFile(`carriers: {sim: {accounts: [{number: "SIM-1", invoice_every_days: 7}]}}`)
-	b.file("march.csv", printInvoiceFile("INV-1", "2026-03-01", "0.00", row{kind: "tax", amount: "0.00"}))
-	require.Equal(t, exitFindings, b.run(rules, "--as-of=2026-03-09").status)
+	b.file("march.csv", printInvoiceFile("INV-1", "2015-03-01", "0.00", row{kind: "tax", amount: "0.00"}))
+	require.Equal(t, exitFindings, b.run(rules, "--as-of=2015-03-09").status)
 	id := b.exceptionRows()[0]["finding_id"]
 	require.Equal(t, exitClean, b.command("findings", "ack", id, "--why=holidays", "--actor=ann").status)
-	require.Equal(t, exitClean, b.run(rules, "--as-of=2026-03-15").status)
-	require.Equal(t, exitFindings, b.run(rules, "--as-of=2026-03-16").status)
+	require.Equal(t, exitClean, b.run(rules, "--as-of=2015-03-15").status)
+	require.Equal(t, exitFindings, b.run(rules, "--as-of=2015-03-16").status)
 	require.Equal(t, "acknowledged", b.stateOf(id))
 	require.Len(t, b.exceptionRows(), 2)
 }
@@ -99,15 +99,15 @@ func TestADecisionAboutAnUnknownAccountCoversOneInvoice(t *testing.T) {
 	require.Equal(t, exitFindings, b.run(rules).status)
 	id := b.exceptionRows()[len(b.exceptionRows())-1]["finding_id"]
 	require.Equal(t, exitClean, b.command("findings", "ack", id, "--why=one dollar", "--actor=ann").status)
-	require.Equal(t, exitClean, b.run(rules, "--as-of=2026-04-01").status)
+	require.Equal(t, exitClean, b.run(rules, "--as-of=2015-04-01").status)
 	b.invoiceFile("2.csv", "INV-2", "500.00", row{kind: "invoice_level", amount: "500.00"})
-	require.Equal(t, exitFindings, b.run(rules, "--as-of=2026-04-02").status)
+	require.Equal(t, exitFindings, b.run(rules, "--as-of=2015-04-02").status)
 }
 
 func TestNoDaysOfGraceAreNone(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	b.buy(label{n: 1, boughtAt: time.Date(2026, 3, 31, 9, 0, 0, 0, time.UTC)})
+	b.buy(label{n: 1, boughtAt: time.Date(2015, 3, 31, 9, 0, 0, 0, time.UTC)})
 	b.invoiceFile("march.csv", "INV-1", "1.00", row{kind: "tax", amount: "1.00"})
 	b.run("--rules=" + b.rulesFile("carriers: {sim: {grace_days: 0}}"))
 	require.Contains(t, b.exceptions(), "warning never_billed SIM000001 -8.40")
@@ -219,10 +219,10 @@ func TestADoubtIsAsOldAsItsLastCall(t *testing.T) {
 	b.doubt(1, "SIM-1")
 	rules := b.rulesFile("carriers: {sim: {doubt_days: 30}}")
 	b.invoiceFile("march.csv", "INV-1", "8.40", row{tracking: tracking(2), amount: "8.40"})
-	b.exec(`UPDATE label_intents SET calls = 2, last_call_until = '2026-03-29T00:00:00Z' WHERE state = 'in_doubt'`)
-	b.run("--rules="+rules, "--as-of=2026-03-31")
+	b.exec(`UPDATE label_intents SET calls = 2, last_call_until = '2015-03-29T00:00:00Z' WHERE state = 'in_doubt'`)
+	b.run("--rules="+rules, "--as-of=2015-03-31")
 	require.Empty(t, b.exceptions())
-	b.run("--rules="+rules, "--as-of=2026-04-28")
+	b.run("--rules="+rules, "--as-of=2015-04-28")
 	require.Equal(t, []string{"warning doubt_unbilled"}, b.exceptions())
 }
 
@@ -243,7 +243,7 @@ func TestAnothersLabelEndsNoDoubt(t *testing.T) {
 			b.doubt(1, "SIM-1")
 			b.buy(label{n: 2, tracking: "SIM000077", boughtAt: tt.boughtAt})
 			b.invoiceFile("march.csv", "INV-1", "8.40", row{tracking: "SIM000077", ref: reference(1), amount: "8.40"})
-			b.run("--since=2026-03-01", "--rules="+b.rulesFile("carriers: {sim: {doubt_days: 10}}"))
+			b.run("--since=2015-03-01", "--rules="+b.rulesFile("carriers: {sim: {doubt_days: 10}}"))
 			require.Equal(t, tt.want, b.exceptions())
 		})
 	}

@@ -62,7 +62,7 @@ func TestNightlyOnACopyChangesNothingOutside(t *testing.T) {
 	b.as(manualGrants(t)[:5])
 	require.Equal(t, exitFindings, b.nightly(config, 20).status)
 	reports := func() []string {
-		return []string{b.reported("2026-03-20/nightly.json"), b.reported("2026-03-20/sim/exceptions.csv")}
+		return []string{b.reported("2015-03-20/nightly.json"), b.reported("2015-03-20/sim/exceptions.csv")}
 	}
 	original := reports()
 
@@ -72,7 +72,7 @@ func TestNightlyOnACopyChangesNothingOutside(t *testing.T) {
 	require.Equal(t, exitInternal, got.status)
 	require.Contains(t, got.stderr, "loaded from a dump")
 	require.Equal(t, original, reports())
-	require.Contains(t, b.reported("unconfirmed/2026-03-20/nightly.json"), "sim: clean")
+	require.Contains(t, b.reported("unconfirmed/2015-03-20/nightly.json"), "sim: clean")
 	require.Equal(t, []int{1, 1}, []int{int(sent.Load()), len(box)})
 
 	b.exec(lineage.Acknowledge)

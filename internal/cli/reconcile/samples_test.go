@@ -29,7 +29,7 @@ func sample(t *testing.T, name string) string {
 	return testfile.Read(t, filepath.Join("testdata", name))
 }
 
-// night runs "DAY CARRIER ARG…" as of that day of March 2026. Files are in testdata.
+// night runs "DAY CARRIER ARG…" as of that day of March 2015. Files are in testdata.
 func (b *bundle) night(line string) result {
 	b.t.Helper()
 	words := strings.Fields(line)
@@ -38,7 +38,7 @@ func (b *bundle) night(line string) result {
 			words[i] = filepath.Join("testdata", word)
 		}
 	}
-	return b.runOver(words[2:], "--as-of=2026-03-"+words[0], "--carrier="+words[1])
+	return b.runOver(words[2:], "--as-of=2015-03-"+words[0], "--carrier="+words[1])
 }
 
 func (b *bundle) table(name string) []map[string]string {
@@ -83,13 +83,13 @@ func TestSampleFiles(t *testing.T) {
 		{"fedex-good.csv", fedexGood, "pay 67.05, hold 0.00"},
 		{"fedex-handling-not-quoted.csv", "9 lines matched 51.30 amount_differs 43.75 hold 28.00; over_billed 28.00", "pay 67.05"},
 		{"fedex-handling-quoted.csv", fedexGood, ""},
-		{"fedex-day-first.csv", fedexGood, "of 2026-03-09"},
+		{"fedex-day-first.csv", fedexGood, "of 2015-03-09"},
 		{"fedex-day-first.csv --date-order month-first", "invoice_outside_period; never_billed -12.40; never_billed -38.90; never_billed -15.75", ""},
 		{"fedex-account-hyphens.csv", fedexGood, ""},
 		{"fedex-point-zero.csv", fedexGood, ""},
 		{"fedex-intl-mixed-cells.xlsx", "6 lines matched 67.05", ""},
 		{"fedex-intl-slash-dates.csv", "6 lines matched 67.05", ""},
-		{"fedex-excel-short-year.csv", fedexGood, "of 2026-03-16"},
+		{"fedex-excel-short-year.csv", fedexGood, "of 2015-03-16"},
 		{"fedex-download.zip", fedexGood, ""},
 		{"fedex-utf16.txt", fedexGood, ""},
 		{"fedex-title-row.csv", fedexGood, "skipped row 1 (title)"},
@@ -97,7 +97,7 @@ func TestSampleFiles(t *testing.T) {
 		{"fedex-notes-sheet.xlsx", fedexGood, "skipped sheet"},
 		{"fedex-currency-cells.csv", fedexGood, ""},
 		{"fedex-good.csv fedex-account-hyphens.csv fedex-point-zero.csv", fedexGood, "account 510087000"},
-		{"acme-good.csv --rules rules-unquoted-account.yaml --as-of 2026-03-20", acmeGood, ""},
+		{"acme-good.csv --rules rules-unquoted-account.yaml --as-of 2015-03-20", acmeGood, ""},
 		{"acme-good.csv acme-zeros-lost.csv", acmeGood, "invoice resent"},
 		{"acme-excel-dates.csv", acmeGood, ""},
 		{"acme-sep-line.csv", acmeGood, "1 row skipped"},
@@ -110,7 +110,7 @@ func TestSampleFiles(t *testing.T) {
 		{"dhl-no-account.csv --account 950000001", dhlGood, "states no total"},
 		{"ups-correction.csv", "5 lines matched 32.50 adjustments 950.00 hold 950.00; adjustment 950.00", "exit status 1"},
 		{"ups-cr.csv", "4 lines matched 32.50", ""},
-		{"ups-excel-early-month.csv", "4 lines matched 32.50", "of 2026-03-07"},
+		{"ups-excel-early-month.csv", "4 lines matched 32.50", "of 2015-03-07"},
 		{"ups-summary.csv", "3 lines matched 32.50 adjustments 2.35", ""},
 		{"usps-routed-26.csv", uspsGood, ""},
 		{"easypost-shipment-id-only.csv", easypostGood, ""},
@@ -172,7 +172,7 @@ func TestFeedTransactionsAreMerged(t *testing.T) {
 	require.Equal(t, easypostGood+"; transaction_changed", b.outcome())
 
 	b.night("20 easypost easypost-adjustments-1.csv --rules " + b.rulesFile("carriers: {easypost: {tolerances: {total: {}}, dispute_days: 10}}"))
-	require.Equal(t, "2026-03-30", b.finding("late_adjustment")["dispute_by"], "counted from the day it was received")
+	require.Equal(t, "2015-03-30", b.finding("late_adjustment")["dispute_by"], "counted from the day it was received")
 }
 
 // finding returns the report's first finding of a kind.
@@ -196,10 +196,10 @@ func TestAccrualCutsOffInvoices(t *testing.T) {
 	b.exec(`UPDATE labels SET shop = 'outlet', order_text = '#A-1', order_id = NULL WHERE order_id = 9001`)
 	got := b.night("10 fedex fedex-good.csv")
 	require.Equal(t, exitClean, got.status)
-	require.Contains(t, got.stdout, "outside the period, not counted\n  812300001 of 2026-03-16")
+	require.Contains(t, got.stdout, "outside the period, not counted\n  812300001 of 2015-03-16")
 	require.Equal(t, "#A-1", b.finding("pending")["order_id"])
 	accruals := b.reported(report.AccrualsName)
-	require.Contains(t, accruals, "2026-03-10,fedex,510087000,,USD,2,54.65,54.65,0.00,0,0\n2026-03-10,fedex,510087000,outlet,USD,1,12.40,")
+	require.Contains(t, accruals, "2015-03-10,fedex,510087000,,USD,2,54.65,54.65,0.00,0,0\n2015-03-10,fedex,510087000,outlet,USD,1,12.40,")
 
 	b.night("20 fedex --allow-empty")
 	require.Empty(t, b.table(report.AccrualsName))
@@ -230,7 +230,7 @@ func TestRulesReclassifyStoredCharges(t *testing.T) {
 		require.Equal(t, "2 lines amount_differs 60.00 tax 30.00", b.outcome())
 	}
 	b.night("21 ups ups-summary.csv --rules " + b.rulesFile("carriers: {ups: {dispute_days: 15, tolerances: {weight: {over: {minor: 50}}}}}"))
-	require.Equal(t, "2026-03-29", b.finding("adjustment")["dispute_by"])
+	require.Equal(t, "2015-03-29", b.finding("adjustment")["dispute_by"])
 }
 
 func TestOnlyCheckedClaimsAreInTheDisputeFile(t *testing.T) {
@@ -282,7 +282,7 @@ func TestUnusualLabels(t *testing.T) {
 		"info pending SIM000005 -8.40", "warning billed_discarded SIM000006", "error billed_voided SIM000007 8.40",
 		"error double_purchase SIM000011 8.40",
 	}, b.exceptions())
-	require.Contains(t, b.reported(report.AccrualsName), ",SIM-1,,,0,,,,1,0\n2026-03-31,sim,SIM-1,,USD,0,0.00,0.00,0.00,0,1\n")
+	require.Contains(t, b.reported(report.AccrualsName), ",SIM-1,,,0,,,,1,0\n2015-03-31,sim,SIM-1,,USD,0,0.00,0.00,0.00,0,1\n")
 }
 
 // A label that was cancelled and replaced after a lost response shares its intent and reference with the replacement.

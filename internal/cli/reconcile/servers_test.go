@@ -61,7 +61,7 @@ func TestIntegrationSFTPAndS3(t *testing.T) {
 	b.env["AWS_ACCESS_KEY_ID"], b.env["AWS_SECRET_ACCESS_KEY"] = seaweed.AccessKey, seaweed.SecretKey
 	require.NoError(t, os.WriteFile(filepath.Join(remote, "März.zip"), []byte(sample(t, "fedex-download.zip")), 0o600))
 	upload := func(name string) {
-		_, err := s3.Client.FPutObject(t.Context(), seaweed.Bucket, "in/2026/usps export.csv", "testdata/"+name, minio.PutObjectOptions{})
+		_, err := s3.Client.FPutObject(t.Context(), seaweed.Bucket, "in/2015/usps export.csv", "testdata/"+name, minio.PutObjectOptions{})
 		require.NoError(t, err)
 	}
 	night := func(day int, trusted string, status, fromSFTP, fromS3 int) string {
@@ -81,6 +81,6 @@ skip: [acme, ups, dhl, easypost, shipengine]`, port, me.Username, remote, keys, 
 	night(22, "host", exitClean, 0, 0)
 	b.env["AWS_SECRET_ACCESS_KEY"] = "mistyped"
 	night(23, "host", exitInput, 0, 0)
-	require.Equal(t, "67.05", b.table("2026-03-23/fedex/invoices.csv")[0]["matched"])
-	require.Equal(t, "14.46", b.table("2026-03-23/usps/invoices.csv")[0]["matched"])
+	require.Equal(t, "67.05", b.table("2015-03-23/fedex/invoices.csv")[0]["matched"])
+	require.Equal(t, "14.46", b.table("2015-03-23/usps/invoices.csv")[0]["matched"])
 }

@@ -26,10 +26,10 @@ func TestMonthEndReportUsesTheSavedSettingsAndWritesNothing(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	b.buy(label{n: 1, cents: 7000, boughtAt: bought.AddDate(0, -2, 0)})
-	b.buy(label{n: 2, cents: 2000, boughtAt: time.Date(2026, 4, 1, 2, 0, 0, 0, time.UTC)})
+	b.buy(label{n: 2, cents: 2000, boughtAt: time.Date(2015, 4, 1, 2, 0, 0, 0, time.UTC)})
 	b.buy(label{n: 3, cents: 1000, boughtAt: bought.AddDate(0, 0, 1)})
-	b.bill("I1", "2026-03-20", "freight 3 10.30")
-	b.nightly(b.nightlyConfig("timezone: America/Los_Angeles\nsince: 2026-03-01\nrules: "+
+	b.bill("I1", "2015-03-20", "freight 3 10.30")
+	b.nightly(b.nightlyConfig("timezone: America/Los_Angeles\nsince: 2015-03-01\nrules: "+
 		b.rulesFile("carriers: {sim: {tolerances: {price: {over: {minor: 50}}}}}")), 31)
 	before := b.storedState()
 
@@ -37,17 +37,17 @@ func TestMonthEndReportUsesTheSavedSettingsAndWritesNothing(t *testing.T) {
 	require.Equal(t, exitClean, got.status, got)
 	require.Contains(t, got.stdout, "Nothing was stored")
 	for _, name := range []string{report.AccrualsName, report.InvoicesName} {
-		require.Equal(t, b.reported("2026-03-31/sim/"+name), b.reported(name))
+		require.Equal(t, b.reported("2015-03-31/sim/"+name), b.reported(name))
 	}
 	require.Equal(t, []string{"20.00"}, b.columns(b.reported(report.AccrualsName), "accrual"))
 
 	b.runOver(nil, "--allow-empty", "--since=all", "--timezone=UTC")
 	require.Equal(t, []string{"70.00"}, b.columns(b.reported(report.AccrualsName), "accrual"), "flags win")
-	b.runOver(nil, "--allow-empty", "--as-of=2026-04-30")
-	b.must("close", "2026-03", "--preview")
+	b.runOver(nil, "--allow-empty", "--as-of=2015-04-30")
+	b.must("close", "2015-03", "--preview")
 	require.Equal(t, before, b.storedState())
 
-	b.runOver(nil, "--allow-empty", "--as-of=2026-04-30", "--save")
+	b.runOver(nil, "--allow-empty", "--as-of=2015-04-30", "--save")
 	require.NotEmpty(t, b.findingID("never_billed"))
 }
 
@@ -55,7 +55,7 @@ func TestSettingsAreShared(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	b.buy(label{n: 1})
-	b.bill("I1", "2026-03-09", "freight 1 8.40")
+	b.bill("I1", "2015-03-09", "freight 1 8.40")
 	const zone, flagged = "(America/Chicago), all labels, 14 days", "(America/Chicago), all labels, 3 days"
 	saved := func() string { return b.runOver(nil, "--allow-empty").stdout }
 

@@ -101,13 +101,13 @@ func (b *bundle) stored(invoiceNo, tracking, master, original string) {
 	b.exec(`
 		WITH file AS (
 			INSERT INTO invoice_files (carrier, sha256, name, format, lines, rejected, first_as_of)
-			VALUES ('sim', repeat('0', 64), 'before.csv', 'neutral', 1, 0, '2026-03-01')
+			VALUES ('sim', repeat('0', 64), 'before.csv', 'neutral', 1, 0, '2015-03-01')
 			RETURNING file_id
 		), invoice AS (
 			INSERT INTO invoices (
 				carrier, account, invoice_no, currency, invoice_date, stated_cents, lines, cents, foots, digests,
 				first_as_of
-			) VALUES ('sim', 'SIM-1', $1, 'USD', '2026-03-15', 100, 1, 100, true, '{1}', '2026-03-01')
+			) VALUES ('sim', 'SIM-1', $1, 'USD', '2015-03-15', 100, 1, 100, true, '{1}', '2015-03-01')
 			RETURNING invoice_id
 		)
 		INSERT INTO invoice_lines (
@@ -125,7 +125,7 @@ func TestASettledLabelIsListedOnce(t *testing.T) {
 	one := row{tracking: "SIM000077", ref: reference(1), amount: "8.40"}
 	b.invoiceFile("march.csv", "INV-1", "8.40", one)
 	require.Equal(t, exitClean, b.run("--settle").status)
-	b.file("april.csv", printInvoiceFile("INV-0", "2026-03-22", "8.40", one))
+	b.file("april.csv", printInvoiceFile("INV-0", "2015-03-22", "8.40", one))
 	require.Equal(t, exitFindings, b.run("--settle").status)
 	require.Equal(t, []string{"error billed_twice SIM000077 8.40", "info intent_settled SIM000077 0.00"}, b.exceptions())
 	require.Equal(t, "INV-1", b.exceptionRows()[1]["invoice_no"], "the line that proved it")
@@ -157,9 +157,9 @@ func TestWhatDoesNotProveAPurchaseSettlesNothing(t *testing.T) {
 			b.doubt(2, "SIM-1")
 			b.invoiceFile("b.csv", "INV-2", "8.40", row{tracking: "SIM000077", ref: reference(2), amount: "8.40"})
 		}},
-		"CalledLongAfter": {"SIM-1", "8.40", []row{one}, func(b *bundle) { b.exec(`UPDATE label_intents SET first_called_at = '2026-03-20T00:00:00Z'`) }},
+		"CalledLongAfter": {"SIM-1", "8.40", []row{one}, func(b *bundle) { b.exec(`UPDATE label_intents SET first_called_at = '2015-03-20T00:00:00Z'`) }},
 		"CalledAgainAfterIt": {"SIM-1", "8.40", []row{one}, func(b *bundle) {
-			b.exec(`UPDATE label_intents SET calls = 2, attempts = 2, last_call_until = '2026-03-25T00:00:00Z'`)
+			b.exec(`UPDATE label_intents SET calls = 2, attempts = 2, last_call_until = '2015-03-25T00:00:00Z'`)
 		}},
 		"HeldByAWorker": {"SIM-1", "8.40", []row{one}, func(b *bundle) {
 			b.exec(`SET LOCAL waybill.worker_schema = 75;
@@ -285,7 +285,7 @@ func TestALabelThatWasVoidedByHandIsNotSettledWith(t *testing.T) {
 func TestNothingIsSettledWhileInputsAreNotRead(t *testing.T) {
 	t.Parallel()
 	credit := func(tracking string) string {
-		return printInvoiceFile("INV-2", "2026-03-22", "-8.40", row{kind: "void_credit", tracking: tracking, amount: "-8.40"})
+		return printInvoiceFile("INV-2", "2015-03-22", "-8.40", row{kind: "void_credit", tracking: tracking, amount: "-8.40"})
 	}
 	for name, unread := range map[string]string{
 		"RowRejected": credit("7.94E+11"),
@@ -309,7 +309,7 @@ func TestNothingIsSettledWhileInputsAreNotRead(t *testing.T) {
 			if name != "RowRejected" {
 				b.decide("ack", b.exceptionRows()[0]["finding_id"])
 			}
-			b.file("credit.csv", printInvoiceFile("INV-2", "2026-03-22", "0.00", row{kind: "tax", amount: "0.00"}))
+			b.file("credit.csv", printInvoiceFile("INV-2", "2015-03-22", "0.00", row{kind: "tax", amount: "0.00"}))
 			b.run("--settle")
 			require.Equal(t, "purchased", b.intentState(), "once the file is mended")
 		})
@@ -348,15 +348,15 @@ func TestNothingIsSettledWhileAnInvoiceHasChanged(t *testing.T) {
 			b.invoiceFile("other.csv", "INV-2", "0.00", row{kind: "tax", amount: "0.00"})
 			require.Equal(t, exitFindings, b.run().status)
 			credit := b.invoiceFile("corrected.csv", corrected, "-8.40", row{kind: "void_credit", tracking: "SIM000077", amount: "-8.40"})
-			require.Equal(t, exitInput, b.run("--as-of=2026-04-01", "--settle").status)
+			require.Equal(t, exitInput, b.run("--as-of=2015-04-01", "--settle").status)
 			require.Equal(t, "in_doubt", b.intentState())
 			id := b.exceptionRows()[0]["finding_id"]
 			require.NoError(t, os.Remove(credit))
-			require.Equal(t, exitInput, b.run("--as-of=2026-04-02", "--settle").status)
+			require.Equal(t, exitInput, b.run("--as-of=2015-04-02", "--settle").status)
 			require.Equal(t, "in_doubt", b.intentState())
 
 			require.Equal(t, exitClean, b.command("findings", "accept", id, "--why=the first is valid", "--actor=ann").status)
-			require.Equal(t, exitClean, b.run("--as-of=2026-04-03", "--settle").status)
+			require.Equal(t, exitClean, b.run("--as-of=2015-04-03", "--settle").status)
 			require.Equal(t, "purchased", b.intentState())
 		})
 	}
@@ -366,7 +366,7 @@ func TestSettlingIsNoMatterOfALookBack(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	b.doubt(1, "SIM-1")
-	require.Equal(t, exitClean, b.runOver([]string{b.invoiceFile("a.csv", "INV-0", "0.00", row{kind: "tax", amount: "0.00"})}, "--as-of=2026-04-30").status)
+	require.Equal(t, exitClean, b.runOver([]string{b.invoiceFile("a.csv", "INV-0", "0.00", row{kind: "tax", amount: "0.00"})}, "--as-of=2015-04-30").status)
 	b.invoiceFile("march.csv", "INV-1", "8.40", row{tracking: "SIM000077", ref: reference(1), amount: "8.40"})
 	require.Equal(t, exitFindings, b.run("--settle").status)
 	require.Equal(t, "in_doubt", b.intentState())

@@ -33,14 +33,14 @@ func TestSize(t *testing.T) {
 	for i, history := range []int{*sizeLines / 10, *sizeLines} {
 		b := setup(t)
 		bundles = append(bundles, b)
-		b.buyAndBill(0, history, "2026-03-01")
-		b.measure(binary, fmt.Sprint("first run, ", history, " labels"), "run", "--carrier=sim", "--as-of=2026-03-01", "--out="+b.out, b.in)
+		b.buyAndBill(0, history, "2015-03-01")
+		b.measure(binary, fmt.Sprint("first run, ", history, " labels"), "run", "--carrier=sim", "--as-of=2015-03-01", "--out="+b.out, b.in)
 		config := "--config=" + b.nightlyConfig("settle: true")
-		b.measure(binary, "first nightly", "nightly", config, "--as-of=2026-03-01")
+		b.measure(binary, "first nightly", "nightly", config, "--as-of=2015-03-01")
 		b.acknowledgeLegitimate(binary, history)
 		nights[i] = func(day int) time.Duration {
-			b.buyAndBill(*sizeLines+day*labelsPerInvoice, labelsPerInvoice, fmt.Sprint("2026-03-0", day))
-			spent := b.measure(binary, fmt.Sprint("night after ", history, " labels"), "nightly", config, fmt.Sprint("--as-of=2026-03-0", day))
+			b.buyAndBill(*sizeLines+day*labelsPerInvoice, labelsPerInvoice, fmt.Sprint("2015-03-0", day))
+			spent := b.measure(binary, fmt.Sprint("night after ", history, " labels"), "nightly", config, fmt.Sprint("--as-of=2015-03-0", day))
 			b.acknowledgeLegitimate(binary, labelsPerInvoice)
 			return spent
 		}

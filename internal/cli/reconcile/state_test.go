@@ -58,27 +58,27 @@ func TestRunRemembersInvoicesOfEarlierMonths(t *testing.T) {
 	first := b.invoiceFile("march.csv", "INV-1", "8.40", row{tracking: tracking(1), amount: "8.40"})
 	require.Equal(t, exitClean, b.run().status)
 	require.NoError(t, os.Remove(first))
-	b.file("april.csv", printInvoiceFile("INV-2", "2026-04-15", "8.40", row{tracking: tracking(1), amount: "8.40"}))
+	b.file("april.csv", printInvoiceFile("INV-2", "2015-04-15", "8.40", row{tracking: tracking(1), amount: "8.40"}))
 
-	require.Equal(t, exitFindings, b.run("--as-of=2026-04-30").status)
+	require.Equal(t, exitFindings, b.run("--as-of=2015-04-30").status)
 	require.Equal(t, []string{"error billed_twice SIM000001 8.40"}, b.exceptions())
 	require.NotContains(t, b.reported(report.SummaryName), "INV-1", "what is footed is what was read")
 
-	require.Equal(t, exitClean, b.run("--as-of=2026-04-30", "--no-store").status, "a run that reads only knows of nothing else")
+	require.Equal(t, exitClean, b.run("--as-of=2015-04-30", "--no-store").status, "a run that reads only knows of nothing else")
 }
 
 // TestRunRemembersAsLongAsChargesMayCome: the rules say how late that is.
 func TestRunRemembersAsLongAsChargesMayCome(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	b.buy(label{n: 1, boughtAt: time.Date(2025, 1, 1, 10, 0, 0, 0, time.UTC)})
+	b.buy(label{n: 1, boughtAt: time.Date(2014, 1, 1, 10, 0, 0, 0, time.UTC)})
 	rules := "--rules=" + b.rulesFile("carriers: {sim: {late_days: 500}}")
 	one := row{tracking: tracking(1), amount: "8.40"}
-	first := b.file("first.csv", printInvoiceFile("INV-1", "2025-01-15", "8.40", one))
-	require.Equal(t, exitClean, b.run(rules, "--as-of=2025-01-20").status)
+	first := b.file("first.csv", printInvoiceFile("INV-1", "2014-01-15", "8.40", one))
+	require.Equal(t, exitClean, b.run(rules, "--as-of=2014-01-20").status)
 	require.NoError(t, os.Remove(first))
-	b.file("again.csv", printInvoiceFile("INV-2", "2026-03-01", "8.40", one))
-	b.run(rules, "--as-of=2026-03-02")
+	b.file("again.csv", printInvoiceFile("INV-2", "2015-03-01", "8.40", one))
+	b.run(rules, "--as-of=2015-03-02")
 	require.Equal(t, []string{"error billed_twice SIM000001 8.40"}, b.exceptions())
 }
 
@@ -87,14 +87,14 @@ func TestRunKnowsAnInvoiceWhoseAccountLostItsZeros(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	b.buy(label{n: 1, account: "0123"})
-	content := printInvoiceFile("INV-1", "2026-03-15", "8.40", row{tracking: tracking(1), amount: "8.40"})
+	content := printInvoiceFile("INV-1", "2015-03-15", "8.40", row{tracking: tracking(1), amount: "8.40"})
 	first := b.file("1.csv", strings.ReplaceAll(content, "SIM-1", "0123"))
 	b.file("2.csv", strings.ReplaceAll(content, "SIM-1", "123"))
 	require.Equal(t, exitClean, b.run().status)
 	require.Equal(t, 1, b.count("invoice_totals"))
 
 	require.NoError(t, os.Remove(first))
-	require.Equal(t, exitClean, b.run("--as-of=2026-04-01").status)
+	require.Equal(t, exitClean, b.run("--as-of=2015-04-01").status)
 	require.Equal(t, 1, b.count("invoice_totals"))
 }
 
@@ -126,7 +126,7 @@ func TestFindingsHaveALife(t *testing.T) {
 	require.Equal(t, []string{"over_billed SIM000001 new", "never_billed SIM000002 new"}, b.states())
 	overBilled := b.exceptionRows()[0]["finding_id"]
 
-	b.run("--as-of=2026-04-01")
+	b.run("--as-of=2015-04-01")
 	require.Equal(t, []string{"over_billed SIM000001 open", "never_billed SIM000002 open"}, b.states())
 
 	for range 2 { // Repeating is harmless.
@@ -136,17 +136,17 @@ func TestFindingsHaveALife(t *testing.T) {
 	require.Equal(t, 1, b.count("finding_changes"))
 	require.Contains(t, b.command("findings", "list").stdout, "never_billed")
 	require.NotContains(t, b.command("findings", "list").stdout, overBilled)
-	require.Contains(t, b.command("findings", "list", "--state=all").stdout, overBilled+"\tacknowledged\t2026-03-31\terror\tover_billed")
+	require.Contains(t, b.command("findings", "list", "--state=all").stdout, overBilled+"\tacknowledged\t2015-03-31\terror\tover_billed")
 
 	// The missing invoice comes: what remains is known, and stays in the report.
 	b.invoiceFile("april.csv", "INV-2", "8.40", row{tracking: tracking(2), amount: "8.40"})
-	b.run("--as-of=2026-04-02")
+	b.run("--as-of=2015-04-02")
 	require.Equal(t, []string{"over_billed SIM000001 acknowledged"}, b.states())
 	require.Equal(t, []string{"error over_billed SIM000001 1.00"}, b.exceptions())
 	require.Equal(t, 1, strings.Count(b.command("findings", "list", "--state=cleared").stdout, "\n"))
 
 	require.Equal(t, exitClean, b.command("findings", "reopen", overBilled, "--why=more of them", "--actor=ann").status)
-	require.Equal(t, exitFindings, b.run("--as-of=2026-04-02").status)
+	require.Equal(t, exitFindings, b.run("--as-of=2015-04-02").status)
 	require.Equal(t, []string{"over_billed SIM000001 open"}, b.states())
 	require.Equal(t, exitUsage, b.command("findings", "ack", "F-00000000000000000000", "--why=x").status)
 }
@@ -166,11 +166,11 @@ func TestALabelFromBeforeSinceIsBilledAfterAll(t *testing.T) {
 	never, double := b.exceptionRows()[0]["finding_id"], b.exceptionRows()[1]["finding_id"]
 
 	b.exec(`UPDATE labels SET void_state = 'voided', voided_at = $2 WHERE label_id = $1`, second.labelID(), bought.AddDate(0, 3, 0))
-	b.run("--as-of=2026-06-09", "--since=2026-03-17")
+	b.run("--as-of=2015-06-09", "--since=2015-03-17")
 	require.Equal(t, []string{"new", "cleared"}, []string{b.stateOf(never), b.stateOf(double)})
 
-	b.file("june.csv", printInvoiceFile("INV-2", "2026-06-10", "8.40", row{tracking: tracking(1), amount: "8.40"}))
-	b.run("--as-of=2026-06-15", "--since=2026-03-17")
+	b.file("june.csv", printInvoiceFile("INV-2", "2015-06-10", "8.40", row{tracking: tracking(1), amount: "8.40"}))
+	b.run("--as-of=2015-06-15", "--since=2015-03-17")
 	require.Equal(t, "cleared", b.stateOf(never))
 }
 
@@ -178,16 +178,16 @@ func TestALabelFromBeforeSinceIsBilledAfterAll(t *testing.T) {
 func TestADecisionCoversNoLaterCharge(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	b.buy(label{n: 1, voidedAt: time.Date(2026, 3, 16, 9, 0, 0, 0, time.UTC)})
+	b.buy(label{n: 1, voidedAt: time.Date(2015, 3, 16, 9, 0, 0, 0, time.UTC)})
 	b.invoiceFile("march.csv", "INV-1", "8.40", row{tracking: tracking(1), amount: "8.40"})
-	b.run("--as-of=2026-04-01")
+	b.run("--as-of=2015-04-01")
 	id := b.exceptionRows()[0]["finding_id"]
 	require.Equal(t, exitClean, b.command("findings", "credit", id, "--why=announced", "--actor=ann").status)
 
-	b.file("credit.csv", printInvoiceFile("INV-3", "2026-04-05", "-8.40",
+	b.file("credit.csv", printInvoiceFile("INV-3", "2015-04-05", "-8.40",
 		row{kind: "void_credit", tracking: tracking(1), amount: "-8.40"}))
-	b.file("again.csv", printInvoiceFile("INV-4", "2026-04-12", "8.40", row{tracking: tracking(1), amount: "8.40"}))
-	require.Equal(t, exitFindings, b.run("--as-of=2026-04-13").status)
+	b.file("again.csv", printInvoiceFile("INV-4", "2015-04-12", "8.40", row{tracking: tracking(1), amount: "8.40"}))
+	require.Equal(t, exitFindings, b.run("--as-of=2015-04-13").status)
 	require.Equal(t, []string{"billed_voided SIM000001 new"}, b.states())
 	require.Equal(t, "cleared", b.stateOf(id))
 }
@@ -216,17 +216,17 @@ func TestADecisionCoversNoMoreThanWasDecided(t *testing.T) {
 			require.Equal(t, exitClean, b.command("findings", decide, id, "--why=small", "--actor=ann").status)
 
 			// The same and less are covered.
-			require.Equal(t, exitClean, b.run("--as-of=2026-04-01").status)
+			require.Equal(t, exitClean, b.run("--as-of=2015-04-01").status)
 			bill("9.00")
-			require.Equal(t, exitClean, b.run("--as-of=2026-04-02").status)
+			require.Equal(t, exitClean, b.run("--as-of=2015-04-02").status)
 			require.Equal(t, 1, b.count("finding_changes"))
 
 			bill("18.40")
-			looked := b.run("--as-of=2026-04-01")
+			looked := b.run("--as-of=2015-04-01")
 			require.Equal(t, exitFindings, looked.status, "no report approves more than was decided")
 			require.Equal(t, 1, b.count("finding_changes"), "a look back decides nothing")
 			for range 2 { // Twice is once.
-				require.Equal(t, exitFindings, b.run("--as-of=2026-04-03").status)
+				require.Equal(t, exitFindings, b.run("--as-of=2015-04-03").status)
 				require.Equal(t, []string{"over_billed SIM000001 open"}, b.states())
 				require.Equal(t, "open", b.exceptionRows()[0]["state"])
 				require.Equal(t, id, b.exceptionRows()[0]["finding_id"])
@@ -257,11 +257,11 @@ func TestCarriersAndFilesShareNoFinding(t *testing.T) {
 		carrier, asOf, number string
 	}{
 		// The second as of an earlier day than the first: two lives in one row would contradict each other.
-		{"sim", "2026-04-02", "7.94E+11"},
-		{"other", "2026-03-31", "7.94E+11"},
-		{"sim", "2026-04-03", "7.95E+11"},
+		{"sim", "2015-04-02", "7.94E+11"},
+		{"other", "2015-03-31", "7.94E+11"},
+		{"sim", "2015-04-03", "7.95E+11"},
 	} {
-		file := b.file("march.csv", strings.ReplaceAll(printInvoiceFile("INV-1", "2026-03-15", "1.00",
+		file := b.file("march.csv", strings.ReplaceAll(printInvoiceFile("INV-1", "2015-03-15", "1.00",
 			row{kind: "invoice_level", amount: "1.00"}, row{tracking: night.number, amount: "1.00"}),
 			",sim,", ","+night.carrier+","))
 		b.file("broken.csv", "no invoice "+night.number)
@@ -269,8 +269,8 @@ func TestCarriersAndFilesShareNoFinding(t *testing.T) {
 		require.Equal(t, exitInput, got.status, got.stderr)
 		for _, e := range b.exceptionRows() {
 			// The first night's are still open.
-			again := e["first_seen"] == "2026-04-02"
-			if e["severity"] == "info" || again && night.asOf == "2026-04-03" {
+			again := e["first_seen"] == "2015-04-02"
+			if e["severity"] == "info" || again && night.asOf == "2015-04-03" {
 				continue
 			}
 			require.False(t, ids[e["finding_id"]], "%v", e)
@@ -328,17 +328,17 @@ func TestAPurgedKeyMendsNothing(t *testing.T) {
 	b.exec(`DELETE FROM idempotency_keys WHERE idem_key <> $1`, key(5))
 	delete(all, "label_without_key "+tracking(5))
 	for range 2 {
-		require.Equal(t, exitFindings, b.run("--as-of=2026-04-01").status)
+		require.Equal(t, exitFindings, b.run("--as-of=2015-04-01").status)
 		require.Equal(t, all, faults())
 	}
 	b.buy(label{n: 1})
 	delete(all, "key_without_label "+tracking(1))
-	require.Equal(t, exitFindings, b.run("--as-of=2026-04-02").status)
+	require.Equal(t, exitFindings, b.run("--as-of=2015-04-02").status)
 	require.Equal(t, all, faults())
 
 	decide := []string{"findings", "ack", "--why=the caller was told", "--actor=ann"}
 	require.Equal(t, exitClean, b.command(slices.AppendSeq(decide, maps.Values(all))...).status)
-	b.run("--as-of=2026-04-03")
+	b.run("--as-of=2015-04-03")
 	require.Empty(t, faults())
 }
 
@@ -365,7 +365,7 @@ func TestASavedAnswerMayNameAnything(t *testing.T) {
 	b.saveKey(label{n: 1, key: "completed", answer: `{"label_id":"x"}`})
 	require.Equal(t, exitFindings, b.run().status)
 	b.exec(`DELETE FROM idempotency_keys`)
-	got := b.run("--as-of=2026-04-01")
+	got := b.run("--as-of=2015-04-01")
 	require.Equal(t, exitFindings, got.status, got.stderr)
 }
 
@@ -374,8 +374,8 @@ func TestLookingBackChangesNoState(t *testing.T) {
 	b := setup(t).strict()
 	b.buy(label{n: 1})
 	b.invoiceFile("march.csv", "INV-1", "9.40", row{tracking: tracking(1), amount: "9.40"})
-	b.run("--as-of=2026-04-02")
-	require.Equal(t, exitFindings, b.run("--as-of=2026-03-20").status)
+	b.run("--as-of=2015-04-02")
+	require.Equal(t, exitFindings, b.run("--as-of=2015-03-20").status)
 	require.Equal(t, []string{"over_billed SIM000001 new"}, b.states())
 	require.Equal(t, 1, b.count("reconcile_runs"))
 }
@@ -404,20 +404,20 @@ func TestAMissedNightIsCaughtUp(t *testing.T) {
 	b.buy(label{n: 1})
 	one := row{tracking: tracking(1), amount: "8.40"}
 	b.invoiceFile("second.csv", "INV-2", "0.00", row{kind: "tax", amount: "0.00"})
-	b.run("--as-of=2026-04-02")
+	b.run("--as-of=2015-04-02")
 	missed := []string{
 		b.invoiceFile("first.csv", "INV-1", "8.40", one), b.file("broken.csv", "no invoice"),
 		b.invoiceFile("older.csv", "INV-2", "1.00", row{kind: "tax", amount: "1.00"}),
 	}
-	got := b.runOver(missed, "--as-of=2026-04-01")
+	got := b.runOver(missed, "--as-of=2015-04-01")
 	require.Equal(t, exitInput, got.status, got.stderr)
 	require.Contains(t, got.stdout, "No finding changed")
 	for _, path := range missed {
 		require.NoError(t, os.Remove(path))
 	}
 
-	b.file("third.csv", printInvoiceFile("INV-3", "2026-04-03", "8.40", one))
-	require.Equal(t, exitInput, b.run("--as-of=2026-04-03").status)
+	b.file("third.csv", printInvoiceFile("INV-3", "2015-04-03", "8.40", one))
+	require.Equal(t, exitInput, b.run("--as-of=2015-04-03").status)
 	require.Equal(t, []string{"error file_unreadable", "error invoice_changed", "error billed_twice SIM000001 8.40"}, b.exceptions())
 	kept := testdb.Value[int64](t, b.pool, `SELECT cents FROM invoice_totals WHERE invoice_no = 'INV-2'`)
 	require.Zero(t, kept, "the cheaper version counts")
@@ -429,17 +429,17 @@ func TestAnOldReportCanBeMadeAgain(t *testing.T) {
 	b := setup(t)
 	fee := row{kind: "invoice_level", amount: "1.00"}
 	broken := b.invoiceFile("broken.csv", "INV-1", "2.00", fee)
-	require.Equal(t, exitInput, b.run("--as-of=2026-04-01").status)
+	require.Equal(t, exitInput, b.run("--as-of=2015-04-01").status)
 	require.NoError(t, os.Remove(broken))
 	whole := b.invoiceFile("whole.csv", "INV-1", "2.00", fee, row{kind: "invoice_level", amount: "0.60"}, row{kind: "invoice_level", amount: "0.40"})
-	for _, asOf := range []string{"2026-04-02", "2026-04-03"} {
+	for _, asOf := range []string{"2015-04-02", "2015-04-03"} {
 		require.Equal(t, exitClean, b.run("--as-of="+asOf).status)
 	}
 	b.invoiceFile("broken.csv", "INV-1", "2.00", fee)
-	for _, asOf := range []string{"2026-04-01", "2026-04-02"} {
+	for _, asOf := range []string{"2015-04-01", "2015-04-02"} {
 		require.Equal(t, exitClean, b.run("--as-of="+asOf).status)
 	}
-	require.Equal(t, exitClean, b.runOver([]string{whole}, "--as-of=2026-04-04").status)
+	require.Equal(t, exitClean, b.runOver([]string{whole}, "--as-of=2015-04-04").status)
 }
 
 func TestAnInvoiceThatChangesOvernight(t *testing.T) {
@@ -463,16 +463,16 @@ func TestTheLastAcceptedInvoiceIsJudged(t *testing.T) {
 	b.run()
 	first := b.invoiceFile("n1.csv", "INV-1", "9.40", row{tracking: tracking(1), amount: "9.40"})
 	b.invoiceFile("n2.csv", "INV-1", "9.90", row{tracking: tracking(1), amount: "9.90"})
-	b.run("--as-of=2026-04-01")
+	b.run("--as-of=2015-04-01")
 	for _, changed := range b.exceptionRows() {
 		require.Equal(t, exitClean, b.command("findings", "accept", changed["finding_id"], "--why=x", "--actor=ann").status)
 	}
-	for _, asOf := range []string{"2026-04-02", "2026-04-03"} {
+	for _, asOf := range []string{"2015-04-02", "2015-04-03"} {
 		require.Equal(t, exitFindings, b.run("--as-of="+asOf).status)
 		require.Contains(t, b.exceptions(), "error over_billed SIM000001 1.50")
 	}
 	require.NoError(t, os.Remove(first))
-	require.Equal(t, exitFindings, b.run("--as-of=2026-04-04").status)
+	require.Equal(t, exitFindings, b.run("--as-of=2015-04-04").status)
 }
 
 // TestAcceptingAgainIsTheLastDecision: somebody accepts both corrections with one command, and then the first again.
@@ -484,7 +484,7 @@ func TestAcceptingAgainIsTheLastDecision(t *testing.T) {
 	b.run()
 	b.invoiceFile("n1.csv", "INV-1", "9.40", row{tracking: tracking(1), amount: "9.40"})
 	b.invoiceFile("n2.csv", "INV-1", "9.90", row{tracking: tracking(1), amount: "9.90"})
-	b.run("--as-of=2026-04-01")
+	b.run("--as-of=2015-04-01")
 	ids := make(map[string]string)
 	for _, changed := range b.exceptionRows() {
 		ids[changed["source"]] = changed["finding_id"]
@@ -494,7 +494,7 @@ func TestAcceptingAgainIsTheLastDecision(t *testing.T) {
 		require.NotContains(t, got.stderr, "already")
 	}
 	require.Contains(t, b.command("findings", "accept", ids["n1.csv"], "--why=x", "--actor=ann").stderr, "already")
-	b.run("--as-of=2026-04-02")
+	b.run("--as-of=2015-04-02")
 	require.Contains(t, b.exceptions(), "error over_billed SIM000001 1.00")
 }
 
@@ -507,7 +507,7 @@ func TestAFileThatIsReadOtherwiseIsNoOtherInvoice(t *testing.T) {
 	columns := filepath.Join(t.TempDir(), "map.yaml")
 	export := func(name, net string) {
 		b.file(name, "number,invoice_date,carrier,account,currency,line_no,kind,tracking_no,gross,net\n"+
-			"INV-1,2026-03-15,sim,SIM-1,USD,1,freight,"+tracking(1)+",9.99,"+net+"\n")
+			"INV-1,2015-03-15,sim,SIM-1,USD,1,freight,"+tracking(1)+",9.99,"+net+"\n")
 	}
 	run := func(amount, asOf string) {
 		t.Helper()
@@ -515,10 +515,10 @@ func TestAFileThatIsReadOtherwiseIsNoOtherInvoice(t *testing.T) {
 		b.run("--columns="+columns, "--as-of="+asOf)
 	}
 	export("march.csv", "8.40")
-	run("gross", "2026-04-01")
+	run("gross", "2015-04-01")
 	require.Equal(t, []string{"error over_billed SIM000001 1.59"}, b.exceptions())
 	export("corrected.csv", "8.80")
-	for _, asOf := range []string{"2026-04-02", "2026-04-03"} {
+	for _, asOf := range []string{"2015-04-02", "2015-04-03"} {
 		run("net", asOf)
 		require.Equal(t, []string{"error invoice_changed"}, b.exceptions())
 		require.Equal(t, "8.80", b.exceptionRows()[0]["billed"], "what was judged stays judged")
@@ -532,15 +532,15 @@ func TestAnInvoiceUnderAWrongNumberIsForgotten(t *testing.T) {
 	b.buy(label{n: 1})
 	columns := filepath.Join(t.TempDir(), "map.yaml")
 	path := b.file("march.csv", "number,customer,invoice_date,carrier,account,currency,line_no,kind,tracking_no,amount\n"+
-		"INV-1,C-1,2026-03-15,sim,SIM-1,USD,1,freight,"+tracking(1)+",8.40\n")
+		"INV-1,C-1,2015-03-15,sim,SIM-1,USD,1,freight,"+tracking(1)+",8.40\n")
 	for i, column := range []string{"customer", "number"} {
 		require.NoError(t, os.WriteFile(columns, []byte("columns:\n  invoice_no: "+column+"\n"), 0o600))
-		require.Equal(t, exitClean, b.run("--columns="+columns, fmt.Sprint("--as-of=2026-04-0", i+1)).status)
+		require.Equal(t, exitClean, b.run("--columns="+columns, fmt.Sprint("--as-of=2015-04-0", i+1)).status)
 		require.Equal(t, 1, b.count("invoice_totals"))
 	}
 	require.NoError(t, os.Remove(path))
 	b.invoiceFile("april.csv", "INV-2", "8.40", row{tracking: tracking(1), amount: "8.40"})
-	require.Equal(t, exitFindings, b.run("--as-of=2026-04-03").status)
+	require.Equal(t, exitFindings, b.run("--as-of=2015-04-03").status)
 	require.Equal(t, []string{"error billed_twice SIM000001 8.40"}, b.exceptions())
 }
 
@@ -548,18 +548,18 @@ func TestAnInvoiceUnderAWrongNumberIsForgotten(t *testing.T) {
 func TestALostInvoiceDoesNotComeWithItsNeighbour(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	whole := printInvoiceFile("INV-1", "2026-03-15", "1.00", row{kind: "invoice_level", amount: "1.00"})
+	whole := printInvoiceFile("INV-1", "2015-03-15", "1.00", row{kind: "invoice_level", amount: "1.00"})
 	other := func(tracking string) string {
-		_, line, _ := strings.Cut(printInvoiceFile("INV-2", "2026-03-15", "0.00", row{kind: "tax", tracking: tracking, amount: "0.00"}), "\n")
+		_, line, _ := strings.Cut(printInvoiceFile("INV-2", "2015-03-15", "0.00", row{kind: "tax", tracking: tracking, amount: "0.00"}), "\n")
 		return line
 	}
 	broken := b.file("both.csv", whole+other("7.9E+11"))
-	require.Equal(t, exitInput, b.run("--as-of=2026-04-01").status)
+	require.Equal(t, exitInput, b.run("--as-of=2015-04-01").status)
 	require.NoError(t, os.Remove(broken))
 	b.file("again.csv", whole)
-	require.Equal(t, exitInput, b.run("--as-of=2026-04-02").status)
+	require.Equal(t, exitInput, b.run("--as-of=2015-04-02").status)
 	b.file("both.csv", whole+other(""))
-	require.Equal(t, exitClean, b.run("--as-of=2026-04-03").status)
+	require.Equal(t, exitClean, b.run("--as-of=2015-04-03").status)
 }
 
 // TestTheNextNightsFileMendsNothing: where the transfer calls every file the same, it is another invoice.
@@ -572,14 +572,14 @@ func TestTheNextNightsFileMendsNothing(t *testing.T) {
 	}
 	fee := row{kind: "invoice_level", amount: "1.00"}
 	b.invoiceFile("by-mail.csv", "INV-0", "1.00", fee)
-	require.Equal(t, exitClean, night("2026-04-01", printInvoiceFile("INV-1", "2026-04-01", "1.00", fee)))
-	require.Equal(t, exitInput, night("2026-04-02", "no invoice"))
+	require.Equal(t, exitClean, night("2015-04-01", printInvoiceFile("INV-1", "2015-04-01", "1.00", fee)))
+	require.Equal(t, exitInput, night("2015-04-02", "no invoice"))
 	i := slices.IndexFunc(b.exceptionRows(), func(e map[string]string) bool { return e["kind"] == "file_unreadable" })
 	unreadable := b.exceptionRows()[i]["finding_id"]
-	require.Equal(t, exitInput, night("2026-04-03", printInvoiceFile("INV-3", "2026-04-03", "1.00", fee)))
+	require.Equal(t, exitInput, night("2015-04-03", printInvoiceFile("INV-3", "2015-04-03", "1.00", fee)))
 	require.Equal(t, "open", b.stateOf(unreadable))
 	require.Equal(t, exitClean, b.command("findings", "ack", unreadable, "--why=INV-2 came by mail", "--actor=ann").status)
-	require.Equal(t, exitClean, night("2026-04-04", printInvoiceFile("INV-4", "2026-04-04", "1.00", fee)))
+	require.Equal(t, exitClean, night("2015-04-04", printInvoiceFile("INV-4", "2015-04-04", "1.00", fee)))
 }
 
 // TestANightWithNothingToReadIsNotForgotten: there was no report to show it, and the next night's file is good. A file
@@ -595,7 +595,7 @@ func TestANightWithNothingToReadIsNotForgotten(t *testing.T) {
 	b.nothingReported()
 	require.NoError(t, os.Remove(path))
 	b.invoiceFile("april.csv", "INV-1", "1.00", row{kind: "invoice_level", amount: "1.00"})
-	require.Equal(t, exitInput, b.run("--as-of=2026-04-01").status)
+	require.Equal(t, exitInput, b.run("--as-of=2015-04-01").status)
 	require.Equal(t, []string{"error file_unreadable", "info invoice_level_charge"}, kinds(b))
 	require.Equal(t, "broken.csv", b.exceptionRows()[0]["source"])
 }
@@ -619,13 +619,13 @@ func TestAnInvoiceThatComesAgainOvernight(t *testing.T) {
 	b := setup(t)
 	b.buy(label{n: 1})
 	path := b.invoiceFile("march.csv", "INV-1", "8.40", row{tracking: tracking(1), amount: "8.40"})
-	for _, asOf := range []string{"2026-03-31", "2026-03-31", "2026-04-01"} {
+	for _, asOf := range []string{"2015-03-31", "2015-03-31", "2015-04-01"} {
 		require.Equal(t, exitClean, b.run("--as-of="+asOf).status)
 		require.Empty(t, b.exceptions())
 	}
 	require.NoError(t, os.Rename(path, filepath.Join(b.in, "again.csv")))
 	for range 2 {
-		require.Equal(t, exitClean, b.run("--as-of=2026-04-02").status)
+		require.Equal(t, exitClean, b.run("--as-of=2015-04-02").status)
 		require.Equal(t, []string{"info invoice_resent"}, b.exceptions())
 	}
 	require.Equal(t, 1, b.count("invoice_lines"))
@@ -641,12 +641,12 @@ func TestPartsOfAnInvoiceOnTwoNights(t *testing.T) {
 	require.Equal(t, exitInput, b.run().status, "half of it does not foot")
 	require.NoError(t, os.Remove(path))
 	b.invoiceFile("part-2.csv", "INV-1", "16.80", row{tracking: tracking(2), amount: "8.40"})
-	got := b.run("--as-of=2026-04-01")
+	got := b.run("--as-of=2015-04-01")
 	require.Equal(t, exitClean, got.status, got.stderr)
 	require.Equal(t, 2, b.count("invoice_lines"))
 
 	// Either part, or none, changes nothing.
-	require.Equal(t, exitClean, b.run("--as-of=2026-04-01").status, b.exceptions())
+	require.Equal(t, exitClean, b.run("--as-of=2015-04-01").status, b.exceptions())
 	require.Equal(t, 2, b.count("invoice_lines"))
 }
 
@@ -663,7 +663,7 @@ func TestPartsOfAnInvoiceOnThreeNights(t *testing.T) {
 		{"error billed_voided"},
 	} {
 		path := b.invoiceFile(fmt.Sprint("part-", n+1, ".csv"), "INV-1", "25.20", row{tracking: tracking(n + 1), amount: "8.40"})
-		b.run(fmt.Sprint("--as-of=2026-04-0", n+1))
+		b.run(fmt.Sprint("--as-of=2015-04-0", n+1))
 		require.Equal(t, want, kinds(b))
 		if n == 0 {
 			require.NoError(t, os.Remove(path))

@@ -24,7 +24,7 @@ func TestSmallDifferencesAreDisputedAndCreditedAsOne(t *testing.T) {
 		b.buy(label{n: n, cents: 1000})
 	}
 	config := b.nightlyConfig("")
-	b.bill("I1", "2026-03-09", slices.Concat(numbered("freight %d 12.00", 1, 10), numbered("tax %d 2.40", 1, 10))...)
+	b.bill("I1", "2015-03-09", slices.Concat(numbered("freight %d 12.00", 1, 10), numbered("tax %d 2.40", 1, 10))...)
 	require.Equal(t, exitFindings, b.nightly(config, 10).status)
 	require.Equal(t, 1, b.count("findings"))
 	require.Equal(t, []string{"I1 24.00 120.00"}, b.owed())
@@ -36,18 +36,18 @@ func TestSmallDifferencesAreDisputedAndCreditedAsOne(t *testing.T) {
 	b.decide("dispute", id)
 	require.Equal(t, []string{"24.00 4.00"}, b.columns(b.must("disputes", "file", "--carrier=sim"), "amount_claimed", "tax"))
 
-	b.bill("C1", "2026-03-16", slices.Concat(numbered("freight %d -2.00", 1, 6), numbered("tax %d -0.40", 1, 6))...)
+	b.bill("C1", "2015-03-16", slices.Concat(numbered("freight %d -2.00", 1, 6), numbered("tax %d -0.40", 1, 6))...)
 	require.Equal(t, exitClean, b.nightly(config, 16).status)
 	require.Equal(t, []string{"C1 0.00 0.00", "I1 9.60 120.00"}, b.owed())
 	require.Equal(t, "14.40", b.recovered())
 
-	b.must("credits", "record", id, "--amount=2.40", "--date=2026-03-16", "--reference=portal")
+	b.must("credits", "record", id, "--amount=2.40", "--date=2015-03-16", "--reference=portal")
 	for _, flags := range [][]string{nil, nil, {"--full"}} {
 		b.nightly(config, 17, flags...)
 		require.Equal(t, []string{"C1 0.00 0.00", "I1 7.20 120.00"}, b.owed())
 		require.Len(t, b.columns(b.must("findings", "parcels", id), "tracking_no"), 10)
 	}
-	b.bill("C2", "2026-03-23", slices.Concat(numbered("adjustment %d -2.00", 7, 10), numbered("tax %d -0.40", 7, 10))...)
+	b.bill("C2", "2015-03-23", slices.Concat(numbered("adjustment %d -2.00", 7, 10), numbered("tax %d -0.40", 7, 10))...)
 	require.Equal(t, exitClean, b.nightly(config, 23).status)
 	require.Equal(t, "24.00", b.recovered())
 	require.Equal(t, map[string]int64{"freight": 10000, "tax": 2000, "payable": -12000}, b.marchLedger())
@@ -76,8 +76,8 @@ func TestWhichSmallDifferencesAreUnusual(t *testing.T) {
 		{name: "a few late corrections", later: numbered("weight %d 2.00", 1, 6)},
 		{name: "many late corrections", later: numbered("weight %d 2.00", 1, 7), found: []string{"14.00"}},
 	} {
-		b.bill("I1", "2026-03-09", append(numbered("freight %d 10.00", 1, 60), tt.same...)...)
-		b.bill("I2", "2026-03-16", append(tt.later, "invoice_level - 9.00")...)
+		b.bill("I1", "2015-03-09", append(numbered("freight %d 10.00", 1, 60), tt.same...)...)
+		b.bill("I2", "2015-03-16", append(tt.later, "invoice_level - 9.00")...)
 		b.run("--no-store")
 		var found []string
 		for _, e := range b.exceptionRows() {
@@ -93,18 +93,18 @@ func TestANightSkipsAcknowledgedFindingsUntilTheyChange(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	config := b.nightlyConfig("")
-	b.bill("I1", "2026-03-02", numbered("freight X%d 10.00", 1, 3)...)
+	b.bill("I1", "2015-03-02", numbered("freight X%d 10.00", 1, 3)...)
 	b.nightly(config, 2)
-	b.bill("I2", "2026-03-03", numbered("freight Y%d 10.00", 1, 200)...)
+	b.bill("I2", "2015-03-03", numbered("freight Y%d 10.00", 1, 200)...)
 	b.nightly(config, 3)
-	b.must(append([]string{"findings", "ack", "--why=ours"}, b.columns(b.reported("2026-03-03/sim/exceptions.csv"), "finding_id")...)...)
+	b.must(append([]string{"findings", "ack", "--why=ours"}, b.columns(b.reported("2015-03-03/sim/exceptions.csv"), "finding_id")...)...)
 	b.nightly(config, 4)
 	b.nightly(config, 5)
-	require.Len(t, b.table("2026-03-05/sim/exceptions.csv"), 200)
+	require.Len(t, b.table("2015-03-05/sim/exceptions.csv"), 200)
 	require.Equal(t, 203, b.count("findings WHERE state = 'acknowledged'"))
 
 	b.decide("reopen", b.findingID("X1"))
-	b.bill("C1", "2026-03-06", "freight X2 -10.00")
+	b.bill("C1", "2015-03-06", "freight X2 -10.00")
 	require.Equal(t, exitFindings, b.nightly(config, 6).status)
 	require.Equal(t, 3, b.count("findings WHERE (tracking_no, state) IN (('X1', 'open'), ('X2', 'cleared'), ('X3', 'acknowledged'))"))
 }
@@ -115,7 +115,7 @@ func TestFreightThatAnotherPartyPaysIsAChargeback(t *testing.T) {
 	b.buy(label{n: 1})
 	b.buy(label{n: 2})
 	b.exec(`UPDATE labels SET billed_on_use = true; UPDATE label_intents SET request = '{"billing": {"payer": "third_party"}}'`)
-	b.bill("I1", "2026-03-09", "freight 1 8.40")
+	b.bill("I1", "2015-03-09", "freight 1 8.40")
 	b.run()
 	require.Equal(t, []string{"error chargeback SIM000001 8.40"}, b.exceptions())
 	require.Empty(t, b.table("accruals.csv"))
@@ -128,7 +128,7 @@ func TestAPriceRiseIsClaimedWithoutTheCorrections(t *testing.T) {
 		b.buy(label{n: n, cents: 1000})
 	}
 	config := b.nightlyConfig("")
-	b.bill("I1", "2026-03-09", slices.Concat(numbered("freight %d 10.40", 1, 30), numbered("weight %d 1.50", 1, 5))...)
+	b.bill("I1", "2015-03-09", slices.Concat(numbered("freight %d 10.40", 1, 30), numbered("weight %d 1.50", 1, 5))...)
 	b.nightly(config, 10)
 	require.Equal(t, []string{"I1 19.50 300.00"}, b.owed())
 	require.Contains(t, b.must("findings", "groups", "--cause=base_rate"), "1 finding, 12.00 USD")

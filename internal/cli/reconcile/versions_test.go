@@ -20,7 +20,7 @@ func (b *bundle) deliver(content string) int {
 }
 
 func priced(amount string) string {
-	return printInvoiceFile("INV-1", "2026-03-15", amount, row{tracking: tracking(1), amount: amount})
+	return printInvoiceFile("INV-1", "2015-03-15", amount, row{tracking: tracking(1), amount: amount})
 }
 
 func TestChoosingAVersionNeedsNoFile(t *testing.T) {
@@ -65,16 +65,16 @@ func TestInputFindingsOutliveTheirFile(t *testing.T) {
 		"Unreadable": {"file_unreadable", "no invoice"},
 		"Empty":      {"file_unreadable", ""},
 		"Column":     {"column_missing", "invoice_no,line_no,invoice_total\n"},
-		"OneRow":     {"row_rejected", printInvoiceFile("INV-1", "2026-03-15", "1.00", fee, row{amount: "x"})},
-		"AllRows":    {"row_rejected", printInvoiceFile("INV-1", "2026-03-15", "1.00", row{amount: "x"}, row{amount: "y"})},
-		"NotFooting": {"invoice_not_footing", printInvoiceFile("INV-1", "2026-03-15", "2.00", fee)},
+		"OneRow":     {"row_rejected", printInvoiceFile("INV-1", "2015-03-15", "1.00", fee, row{amount: "x"})},
+		"AllRows":    {"row_rejected", printInvoiceFile("INV-1", "2015-03-15", "1.00", row{amount: "x"}, row{amount: "y"})},
+		"NotFooting": {"invoice_not_footing", printInvoiceFile("INV-1", "2015-03-15", "2.00", fee)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b := setup(t)
 			require.Equal(t, exitInput, b.deliver(tt.content))
 			id := b.finding(tt.kind)["finding_id"]
-			require.Equal(t, exitInput, b.deliver(printInvoiceFile("INV-2", "2026-03-15", "1.00", fee)), "a file of the same name fixes nothing")
+			require.Equal(t, exitInput, b.deliver(printInvoiceFile("INV-2", "2015-03-15", "1.00", fee)), "a file of the same name fixes nothing")
 			require.Regexp(t, `source +night.csv`, b.command("findings", "show", id).stdout)
 			b.decide("ack", id)
 			require.Equal(t, exitClean, b.run("--allow-empty").status)

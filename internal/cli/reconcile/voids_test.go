@@ -26,16 +26,16 @@ func TestALabelWithNothingToRefundIsClaimedOnlyIfDisputed(t *testing.T) {
 	b.voidWithoutRefund(1, bought)
 	b.voidWithoutRefund(3, bought) // It is never billed.
 	config := b.nightlyConfig("")
-	b.bill("I1", "2026-03-05", "freight 2 20.00")
+	b.bill("I1", "2015-03-05", "freight 2 20.00")
 	require.Equal(t, exitClean, b.nightly(config, 6).status)
 	require.Equal(t, map[string]int64{"freight": 2000, "payable": -2000}, b.marchLedger())
 
 	b.voidWithoutRefund(2, bought.AddDate(0, 0, 7))
-	b.bill("I2", "2026-03-09", "freight 1 10.00", "freight 4 4.00")
+	b.bill("I2", "2015-03-09", "freight 1 10.00", "freight 4 4.00")
 	for _, args := range [][]string{nil, {"--full"}} {
 		b.nightly(config, 10, args...)
 		require.ElementsMatch(t, []string{"I1 20.00 0.00", "I2 14.00 0.00"}, b.owed(), args)
-		require.Equal(t, []string{tracking(4)}, b.columns(b.reported("2026-03-10/sim/disputes-sim-SIM-1.csv"), "tracking_no"), args)
+		require.Equal(t, []string{tracking(4)}, b.columns(b.reported("2015-03-10/sim/disputes-sim-SIM-1.csv"), "tracking_no"), args)
 	}
 	require.Equal(t, map[string]int64{"held": 3400, "payable": -3400}, b.marchLedger())
 	require.Contains(t, b.must("findings", "groups", "--group=billing_errors"), "1 finding, 4.00 USD")
@@ -50,11 +50,11 @@ func TestALabelWithNothingToRefundIsClaimedOnlyIfDisputed(t *testing.T) {
 	}, b.columns(b.must("disputes", "file", "--carrier=sim"), "tracking_no", "amount_claimed", "reason"))
 	require.Equal(t, map[string]int64{"freight": 1000, "held": 2400, "payable": -3400}, b.marchLedger())
 
-	b.bill("CN", "2026-03-20", "void_credit 2 -20.00", "void_credit 4 -4.00")
+	b.bill("CN", "2015-03-20", "void_credit 2 -20.00", "void_credit 4 -4.00")
 	require.Equal(t, exitClean, b.nightly(config, 21).status)
-	b.must("close", "2026-03")
-	require.Equal(t, map[string]int64{"freight": 1000, "payable": -1000}, b.netBy(b.must("journal", "2026-03"), "ledger_code"))
-	require.Equal(t, exitClean, b.run("--as-of=2026-09-30").status, "no refund becomes overdue")
+	b.must("close", "2015-03")
+	require.Equal(t, map[string]int64{"freight": 1000, "payable": -1000}, b.netBy(b.must("journal", "2015-03"), "ledger_code"))
+	require.Equal(t, exitClean, b.run("--as-of=2015-09-30").status, "no refund becomes overdue")
 }
 
 func TestALabelWithNothingToRefundIsLiveUntilItsVoid(t *testing.T) {
@@ -64,11 +64,11 @@ func TestALabelWithNothingToRefundIsLiveUntilItsVoid(t *testing.T) {
 		b.buy(label{n: n, cents: int64(n) * 1000})
 		b.voidWithoutRefund(n, bought.AddDate(0, 1, 1))
 	}
-	b.bill("I1", "2026-03-09", "freight 1 10.00")
-	b.run("--as-of=2026-04-30")
+	b.bill("I1", "2015-03-09", "freight 1 10.00")
+	b.run("--as-of=2015-04-30")
 	require.Equal(t, map[string]int64{"freight": 3000, "accrued": -2000, "payable": -1000}, b.marchLedger())
-	b.must("close", "2026-03")
-	require.Equal(t, map[string]int64{"freight": -3000, "accrued": 2000, "held": 1000}, b.netBy(b.must("journal", "2026-04", "--preview"), "ledger_code"))
+	b.must("close", "2015-03")
+	require.Equal(t, map[string]int64{"freight": -3000, "accrued": 2000, "held": 1000}, b.netBy(b.must("journal", "2015-04", "--preview"), "ledger_code"))
 }
 
 func TestAnArchivedLabelStillHasNothingToRefund(t *testing.T) {
@@ -79,7 +79,7 @@ func TestAnArchivedLabelStillHasNothingToRefund(t *testing.T) {
 	b.voidWithoutRefund(1, bought)
 	archivetest.Run(t, archivetest.New(t, b.pool, t.TempDir()))
 	require.Zero(t, b.count("labels"))
-	b.bill("I1", "2026-03-09", "freight 1 8.40", "freight 2 8.40")
+	b.bill("I1", "2015-03-09", "freight 1 8.40", "freight 2 8.40")
 	b.run()
 	require.ElementsMatch(t, []string{"warning voided_label_scanned SIM000001 8.40", "error billed_voided SIM000002 8.40"}, b.exceptions())
 }

@@ -18,7 +18,7 @@ func TestEndlessSettingsFilesAreRefused(t *testing.T) {
 		return file(`carriers: [{name: sim, kind: sim, account: A, currency: USD, class: keyed, base_url: "https://127.0.0.1:1", ` + setting + `}]`)
 	}
 	const database = " --database-url=postgres://127.0.0.1:1/unused"
-	reconcile := "reconcile run --carrier sim --as-of 2026-03-31 --allow-empty --out " + t.TempDir() + database
+	reconcile := "reconcile run --carrier sim --as-of 2015-03-31 --allow-empty --out " + t.TempDir() + database
 	for args, status := range map[string]int{
 		reconcile + " --rules /dev/zero":                  2,
 		reconcile + " --columns /dev/zero":                2,

@@ -66,5 +66,5 @@ func TestEachCauseHasTheSumOfItsOwnLines(t *testing.T) {
 		"Address correction 1 0.00 USD 21.00 USD 21.00 USD Residential address 2 3.66 USD 3.66 USD 7.32 USD")
 	v.sees(v.decide(reconcile.Adjustment, store.Acknowledge), ": 3.66 USD", ": 21.00 USD")
 	v.sees(path, "Address correction 1 21.00 USD 0.00 USD 21.00 USD Residential address 2 7.32 USD 0.00 USD 7.32 USD")
-	require.NotContains(t, v.sees("/months/preview?month=2026-03", "The month ends at midnight in UTC for sim.").text(), "Days begin")
+	require.NotContains(t, v.sees("/months/preview?month=2015-03", "The month ends at midnight in UTC for sim.").text(), "Days begin")
 }

@@ -67,7 +67,7 @@ func TestAnOrderIsOneOnBothProtocols(t *testing.T) {
 			`"order_id": ID, "buy_by": "` + deadline.In(time.FixedZone("", -8*3600)).Format(time.RFC3339Nano) + `", ` + plain,
 			`"order_number": ID, "buy_by": "` + deadline.UTC().Format(time.RFC3339Nano) + `", ` + plain,
 		},
-		"FirstSentAtIsNotCompared": {`"order_id": ID, ` + plain, `"order_number": ID, "first_sent_at": "2026-03-01T09:30:00Z", ` + plain},
+		"FirstSentAtIsNotCompared": {`"order_id": ID, ` + plain, `"order_number": ID, "first_sent_at": "2015-03-01T09:30:00Z", ` + plain},
 		"Customs":                  {`"order_id": ID, ` + abroad + `}]}`, `"order_number": ID, ` + abroad + `, "product_ids": {}}]}`},
 	} {
 		t.Run(name, func(t *testing.T) {
