@@ -286,7 +286,7 @@ func setupOutage(t *testing.T) (b *testBundle, quoteErr *error, order func() uui
 		id := b.accept(s).IntentID
 		requireSnooze(t, b.work(id))
 		b.exec(`
-			UPDATE label_intents SET choices = regexp_replace(choices::text, '"requote_at":"\d+', '"requote_at":"2999')::json
+			UPDATE label_intents SET choices = regexp_replace(choices::text, '"requote_at":"\d+', '"requote_at":"2996')::json
 			WHERE intent_id = $1`, id) // A slow machine must not make the quote due.
 		b.requireParks(id)
 		require.Equal(t, "spare", b.intent(id).Carrier)
@@ -325,7 +325,7 @@ func TestWaitingOrderRepeatsAFailedQuote(t *testing.T) {
 	id := order()
 	require.Equal(t, 1, b.count(`SELECT count(wake_at) FROM dispatch_tickets`))
 	*quoteErr = nil
-	b.exec(`UPDATE label_intents SET choices = replace(choices::text, '"2999', '"2000')::json; UPDATE dispatch_tickets SET wake_at = now()`)
+	b.exec(`UPDATE label_intents SET choices = replace(choices::text, '"2996', '"2000')::json; UPDATE dispatch_tickets SET wake_at = now()`)
 	b.workOn(id, 3)
 	require.Equal(t, 1, b.carrier.charges())
 	require.Equal(t, "ranked sim choices_ranked 600", b.decisions(id)[5])
