@@ -237,5 +237,5 @@ func TestExportRestoresEveryBalance(t *testing.T) {
 		b.refuses(b.importArgs(strings.Replace(export, edit[0], edit[1], 1)), "the row was changed after it was exported")
 	}
 	require.Len(t, b.columns(b.must("payments", "export", "--to=2005-12-31"), "reference"), 1)
-	require.Contains(t, b.imports(b.must("payments", "export", "--from=2030-01-01")), "0 rows")
+	require.Contains(t, b.imports(b.must("payments", "export", "--from=2999-01-01")), "0 rows")
 }

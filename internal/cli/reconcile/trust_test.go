@@ -137,6 +137,6 @@ func TestALabelBilledInAnotherCurrencyIsAccruedEverywhere(t *testing.T) {
 func TestAMistypedSinceChangesNothing(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	require.Contains(t, b.nightly(b.nightlyConfig("since: 2062-03-01"), 10).stdout, "more than a year ahead")
+	require.Contains(t, b.nightly(b.nightlyConfig("since: 2915-03-01"), 10).stdout, "more than a year ahead")
 	require.Zero(t, b.count("reconcile_checkpoints"))
 }
