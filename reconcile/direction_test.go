@@ -5,7 +5,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
@@ -170,6 +169,6 @@ func TestAServiceRefundDoesNotPayForARepeatOnItsInvoice(t *testing.T) {
 		"freight 12 | freight 12 | service_credit -12": "12.00 0.00",
 		"freight 12 | freight -12, freight 12":         "12.00 0.00",
 	} {
-		assert.Equal(t, want, outcome(judgeParcel(t, tolerating(nil), 12_00, text)), text)
+		require.Equal(t, want, outcome(judgeParcel(t, tolerating(nil), 12_00, text)), text)
 	}
 }

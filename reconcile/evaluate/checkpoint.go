@@ -40,7 +40,7 @@ type checkpoint struct {
 
 const (
 	// checkpointVersion must be raised when the matching rules change.
-	checkpointVersion = 13
+	checkpointVersion = 14
 	// commitLag is far longer than a purchase or void takes to commit after its timestamp.
 	commitLag = time.Hour
 )
