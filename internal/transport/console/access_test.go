@@ -58,7 +58,7 @@ func visits(v *visitor) []visit {
 		{"POST /waves/{no}", "/waves/1", "operator", 409, []string{"first", "1", "last", "1"}},
 		{"POST /labels/{id}/files/{no}", "/labels/" + label + "/files/0", "operator", 200, nil},
 		{"POST /waves/{no}/skip", "/waves/1/skip", "operator", 303, []string{"why", markup}},
-		{"POST /waves/skip", "/waves/skip", "operator", 303, []string{"before", "2026-01-01T00:00", "why", markup}},
+		{"POST /waves/skip", "/waves/skip", "operator", 303, []string{"before", "2015-01-01T00:00", "why", markup}},
 		{"POST /labels/{id}/hold", "/labels/" + label + "/hold", "operator", 303, []string{"seen", "1", "why", markup}},
 		{"POST /labels/confirm", "/labels/confirm", "operator", 409, []string{"item", label}},
 		{"POST /labels/pulled", "/labels/pulled", "operator", 409, []string{"item", label}},
