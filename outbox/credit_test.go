@@ -38,6 +38,19 @@ func TestASaleLetsTheNextPurchaseGoUncounted(t *testing.T) {
 		b.attempted()
 		require.EqualValues(t, 2, b.batches(routeStep))
 	})
+	t.Run("UntilTheAccountHasBeenIdleForHalfAMinute", func(t *testing.T) {
+		t.Parallel()
+		clock := newTestClock()
+		b := setup(t, keyed, func(c *Config) { c.Now = clock.now })
+		for _, step := range []struct {
+			idle   time.Duration
+			routed int
+		}{{0, 1}, {29 * time.Second, 1}, {31 * time.Second, 2}} {
+			clock.pass(step.idle)
+			b.attempted()
+			require.EqualValues(t, step.routed, b.batches(routeStep))
+		}
+	})
 	t.Run("NotAtABlindAccount", func(t *testing.T) {
 		t.Parallel()
 		b := afterSale(t, blind)

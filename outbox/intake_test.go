@@ -8,79 +8,122 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
+	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/rivertype"
 	"github.com/stretchr/testify/require"
 
 	"waybill/internal/platform/notify"
+	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/jobs"
 )
 
+// testClock stands still until a test lets time pass.
+type testClock struct {
+	start  time.Time
+	passed atomic.Int64
+}
+
+func newTestClock() *testClock { return &testClock{start: time.Now()} }
+
+func (c *testClock) now() time.Time       { return c.start.Add(time.Duration(c.passed.Load())) }
+func (c *testClock) pass(d time.Duration) { c.passed.Add(int64(d)) }
+
 // yielding returns a bundle whose clock stands still, and whose worker may start no more bulk purchases.
-func yielding(t *testing.T) *testBundle {
+func yielding(t *testing.T) (*testBundle, *testClock) {
 	t.Helper()
-	start := time.Now()
-	var passed atomic.Int64
-	b := setup(t, keyed, func(c *Config) {
-		c.MinBulkRate, c.Now = 1, func() time.Time { return start.Add(time.Duration(passed.Load())) }
-	})
-	bulk := queueOf(SharedQueue, policy.Normal, 10_000)
-	require.InDelta(t, 100, b.fetch(SharedQueue, 2500, &bulk), 20, "a small wave starts at once")
+	clock := newTestClock()
+	b := setup(t, keyed, func(c *Config) { c.MinBulkRate, c.Now = 1, clock.now })
+	require.InDelta(t, 100, b.fetchBulk(t.Context(), SharedQueue, 2500), 20, "a small wave starts at once")
 	require.False(t, b.box.Yielding())
 	b.exec(`SELECT nextval('accept_pressure')`)
-	passed.Add(int64(100 * time.Millisecond))
-	require.Less(t, b.fetch(SharedQueue, 2500, &bulk), 50)
+	clock.pass(101 * time.Millisecond)
+	require.Less(t, b.fetchBulk(t.Context(), SharedQueue, 2500), 50)
 	require.True(t, b.box.Yielding())
-	return b
+	return b, clock
 }
 
-func queueOf(queue string, class policy.Class, n int) []*rivertype.JobRow {
-	return slices.Repeat([]*rivertype.JobRow{{Kind: BuyLabel{}.Kind(), Queue: queue, Priority: int(class)}}, n)
-}
-
-// fetch takes as many of the waiting jobs as the dispatcher allows, and returns their number.
-func (b *testBundle) fetch(queue string, room int, waiting *[]*rivertype.JobRow) (n int) {
+// fetchBulk takes as many bulk purchases from an endless backlog as the dispatcher allows, and returns their number.
+// It returns 0 if ctx ends first.
+func (b *testBundle) fetchBulk(ctx context.Context, queue string, room int) (n int) {
 	b.t.Helper()
-	require.NoError(b.t, b.box.FetchJobs(b.t.Context(), queue, room, func(limit int) (taken []*rivertype.JobRow, _ error) {
-		n = min(limit, len(*waiting))
-		taken, *waiting = (*waiting)[:n], (*waiting)[n:]
-		return taken, nil
-	}))
+	err := b.box.FetchJobs(ctx, queue, room, func(limit int) ([]*rivertype.JobRow, error) {
+		n = limit
+		return slices.Repeat([]*rivertype.JobRow{{Kind: BuyLabel{}.Kind(), Queue: queue, Priority: int(policy.Normal)}}, n), nil
+	})
+	if ctx.Err() == nil {
+		require.NoError(b.t, err)
+	}
 	return n
 }
 
 func TestOnlyNewBulkPurchasesStayInTheQueue(t *testing.T) {
 	t.Parallel()
-	b := yielding(t)
-	fetches := func(queue string, room, times int, waiting []*rivertype.JobRow) (sizes []int) {
-		for range times {
-			sizes = append(sizes, b.fetch(queue, room, &waiting))
-		}
-		return sizes
+	b, clock := yielding(t)
+	limit := func(queue string, room int) (n int) {
+		require.NoError(t, b.box.FetchJobs(t.Context(), queue, room, func(limit int) ([]*rivertype.JobRow, error) {
+			n = limit
+			return nil, nil
+		}))
+		return n
 	}
-	bulk := queueOf(SharedQueue, policy.Normal, 100)
-	require.Equal(t, []int{1, 2, 4, 5, 5, 1, 1}, fetches(SharedQueue, 5, 7, append(queueOf(SharedQueue, policy.High, 14), bulk...)),
-		"fetches grow up to the worker's room, until they meet a bulk purchase")
+	for range 20 {
+		b.accepted()
+	}
+	briefly, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
+	defer cancel()
+	require.Zero(t, b.fetchBulk(briefly, SharedQueue, 1000))
+	require.Equal(t, 1000, limit(Queue("ups"), 1000))
 
-	released := queueOf(SharedQueue, policy.Normal, 7)
-	released[0].ScheduledAt = jobs.Front // All seven are the same row.
-	require.Equal(t, []int{1, 2, 4, 8, 1}, fetches(SharedQueue, 1000, 5, append(released, bulk...)))
-	require.Equal(t, []int{20}, fetches(Queue("ups"), 1000, 1, queueOf(Queue("ups"), policy.Normal, 20)))
+	b.exec(`UPDATE river_job SET priority = $1 WHERE id IN (SELECT id FROM river_job ORDER BY id DESC LIMIT 7)`, policy.High)
+	require.Equal(t, 7, limit(SharedQueue, 1000), "all packers' orders, and no bulk purchase")
+	require.Equal(t, 5, limit(SharedQueue, 5))
+
+	b.exec(`UPDATE river_job SET scheduled_at = $1 WHERE id IN (SELECT id FROM river_job ORDER BY id LIMIT 3)`, jobs.Front)
+	require.Equal(t, 10, limit(SharedQueue, 1000), "released purchases have been counted already")
+
+	clock.pass(200 * time.Millisecond)
+	require.Greater(t, limit(SharedQueue, 1000), 20, "bulk purchases start in groups")
 }
 
 func TestRoundsReleasePackersWhileYielding(t *testing.T) {
 	t.Parallel()
-	b := yielding(t)
-	b.pause("sim")
+	b, _ := yielding(t)
+	other := setupOn(t, b.db, b.carrier)
+	other.pause("sim")
 	for range 3 {
-		b.parked()
-		b.parked(func(s *Submission) { s.Priority = PriorityHigh })
+		other.parked()
+		other.parked(func(s *Submission) { s.Priority = PriorityHigh })
 	}
-	b.resume("sim")
+	other.resume("sim")
 	b.dispatch()
 	require.Zero(t, b.count(`SELECT count(*) FROM dispatch_tickets WHERE class = $1`, policy.High))
 	require.Equal(t, 2, b.count(`SELECT count(*) FROM dispatch_tickets`), "a round always releases one bulk purchase")
+}
+
+func TestAParkedPurchaseCountsOnceWhileYielding(t *testing.T) {
+	t.Parallel()
+	b, _ := yielding(t)
+	other := setupOn(t, b.db, b.carrier)
+	b.pause("sim")
+	for range 4 {
+		for _, worker := range []*testBundle{b, other} {
+			_, id := b.accepted()
+			require.ErrorIs(t, worker.buyer.Work(t.Context(), b.bulkJob(id)), dispatch.Parked)
+		}
+	}
+	b.resume("sim")
+	b.dispatch()
+	require.Equal(t, 4, b.count(`SELECT count(*) FROM dispatch_tickets`), "the worker releases as many as it has parked")
+}
+
+// bulkJob returns the job of an order as a worker fetches it from the shared queue.
+func (b *testBundle) bulkJob(id uuid.UUID) *river.Job[BuyLabel] {
+	job := jobOf(b.t.Context(), b.db, id)
+	job.Queue, job.Priority = SharedQueue, int(policy.Normal)
+	return job
 }
 
 func TestWorkersAreToldOfCommittedJobsOnly(t *testing.T) {

@@ -91,3 +91,10 @@ func (o *Outbox) requireLineage(ctx context.Context, tx pgx.Tx) error {
 	}
 	return o.lineage.Require(ctx, tx)
 }
+
+// queueRequireLineage is [Outbox.requireLineage] as a statement of a batch.
+func (o *Outbox) queueRequireLineage(batch *pgx.Batch) {
+	if o.cfg.DetectLostCommits {
+		o.lineage.QueueRequire(batch)
+	}
+}

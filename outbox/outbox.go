@@ -213,7 +213,7 @@ func New(ctx context.Context, db *pgxpool.Pool, cfg Config) (*Outbox, error) {
 	})
 	o.waiter = accept.NewWaiter(ctx, o.txn, o.batch("answer"), waiters.Config[Answer]{DB: db, Logger: cfg.Logger, Listen: cfg.Listen, Poll: cfg.Poll})
 	o.intents = intent.NewStore(ctx, intent.Config{
-		Txn: o.txn, River: inserter, Leases: o.leases, KeyTTL: cfg.KeyTTL, Guard: o.requireLineage, Batch: o.batch, Logger: cfg.Logger, Now: cfg.Now,
+		Txn: o.txn, River: inserter, Leases: o.leases, KeyTTL: cfg.KeyTTL, Guard: o.queueRequireLineage, Batch: o.batch, Logger: cfg.Logger, Now: cfg.Now,
 	})
 	o.settlements = settle.Service{Txn: o.txn, River: inserter, Conns: o.changes, Complete: o.intents.ConcludeSettlement}
 	faults := accountstate.Recorder{Store: o.Accounts(), PauseAfter: cfg.PauseAfterUnreadable}
@@ -257,6 +257,9 @@ const (
 
 	// lightLoad is the number of items per second up to which no batch waits.
 	lightLoad = 100
+
+	// linger replaces gather, at any load, for the bulk purchases that hold nothing scarce while they wait.
+	linger = 100 * time.Millisecond
 )
 
 func (o *Outbox) batch(step string) groupcommit.Config {
@@ -266,6 +269,7 @@ func (o *Outbox) batch(step string) groupcommit.Config {
 		Flushers:  o.cfg.Flushers,
 		Gather:    gather,
 		LightLoad: lightLoad,
+		Linger:    linger,
 		Splits:    txn.IsPermanent,
 		Observe:   func(n int) { o.cfg.Metrics.batchSize.WithLabelValues(step).Observe(float64(n)) },
 	}

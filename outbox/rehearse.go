@@ -2,7 +2,6 @@ package outbox
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -72,14 +71,9 @@ func rehearsePurchase(ctx context.Context, db *pgxpool.Pool, now func() time.Tim
 	})
 }
 
-// rehearseGuard runs the statement of a claim's guard, but not its verdict: a rehearsal buys nothing, so it needs no
+// rehearseGuard adds the statement of a claim's guard, but not its verdict: a rehearsal buys nothing, so it needs no
 // verified server.
-func rehearseGuard(ctx context.Context, tx pgx.Tx) error {
-	if err := new(lineage.Monitor).Require(ctx, tx); !errors.Is(err, lineage.ErrUnverified) {
-		return err
-	}
-	return nil
-}
+func rehearseGuard(batch *pgx.Batch) { batch.Queue(lineage.ServerStartSQL) }
 
 // madeUpOrder has metadata and a time of first sending, because each is stored by a statement of its own.
 func madeUpOrder(name string, now time.Time) Submission {

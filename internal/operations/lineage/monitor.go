@@ -22,6 +22,9 @@ const (
 	storeTimeout, heldStoreTimeout = 2 * time.Second, 10 * time.Second
 )
 
+// ServerStartSQL reads the time by which [Monitor.Require] recognises a server.
+const ServerStartSQL = `SELECT pg_postmaster_start_time()`
+
 // ErrUnverified means that work must wait: the server has changed since the last check, or the
 // lineage is in question.
 var ErrUnverified = errors.New("the database server has not been checked for lost commits")
@@ -80,14 +83,24 @@ func (m *Monitor) Verified() bool { return m.verified.Load() != 0 }
 // Require fails unless tx runs on the server that passed the last check. It closes the gap between
 // a failover and the next check.
 func (m *Monitor) Require(ctx context.Context, tx pgx.Tx) error {
-	var started time.Time
-	if err := tx.QueryRow(ctx, `SELECT pg_postmaster_start_time()`).Scan(&started); err != nil {
-		return err
-	}
-	if started.UnixMicro() != m.verified.Load() {
-		return ErrUnverified
-	}
-	return nil
+	batch := &pgx.Batch{}
+	m.QueueRequire(batch)
+	return tx.SendBatch(ctx, batch).Close()
+}
+
+// QueueRequire is [Monitor.Require] as a statement of a batch. The server runs the rest of the batch in any case, so the
+// caller must roll back after an error.
+func (m *Monitor) QueueRequire(batch *pgx.Batch) {
+	batch.Queue(ServerStartSQL).QueryRow(func(row pgx.Row) error {
+		var started time.Time
+		if err := row.Scan(&started); err != nil {
+			return err
+		}
+		if started.UnixMicro() != m.verified.Load() {
+			return ErrUnverified
+		}
+		return nil
+	})
 }
 
 // Beat commits a heartbeat for a process that is only a witness, as an API is.

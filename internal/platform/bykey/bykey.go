@@ -59,6 +59,11 @@ func QueryUnder(ctx context.Context, db Batcher, settings, sql string, args ...a
 	batch.Queue(sql, args...)
 	results := db.SendBatch(ctx, batch)
 	_, _ = results.Exec() // An error is returned again for the next statement.
+	return LastQuery(results)
+}
+
+// LastQuery returns the rows of a batch's last statement, whose earlier results have been read. The batch ends with the rows.
+func LastQuery(results pgx.BatchResults) (pgx.Rows, error) {
 	rows, err := results.Query()
 	r := &batchRows{Rows: rows, results: results}
 	if err != nil {

@@ -2,7 +2,7 @@
 // blocks; a flusher takes whatever has queued, runs one flush for all of it and hands every caller
 // its own result.
 //
-// Under light load, an item is flushed at once. Under heavy load, items get a moment to gather: see [Pace].
+// Under light load, an item is flushed at once. Under heavy load, items get a moment to gather, which depends on their [Urgency].
 // A flush that fails because of one item's data is split until that item fails alone. Nothing here knows
 // about databases.
 package groupcommit
@@ -15,6 +15,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"waybill/internal/platform/loop"
 )
 
 var (
@@ -46,6 +48,9 @@ type Config struct {
 	Gather    time.Duration
 	LightLoad float64
 
+	// Linger is the time from the start of one batch to the start of the next, while all waiting items are [Patient].
+	Linger time.Duration
+
 	// MaxWeight ends a batch before MaxBatch when its items are heavy, as NewWeighed's weight
 	// says; default: no limit.
 	MaxWeight int
@@ -73,16 +78,22 @@ type Batcher[T, R any] struct {
 	queue  chan *ticket[T, R] // by reference: the buffer of a channel takes its memory while it is empty
 
 	// filling is held by the one flusher that takes items out of the queue.
-	filling sync.Mutex
-	pace    Pace
+	filling  sync.Mutex
+	pace     Pace
+	wasHeavy bool // The last batch reached MaxWeight, so the items behind it have waited already.
+
+	// waiting counts the items in the queue by urgency. hurry is raised when their batch may have to begin sooner.
+	waiting [urgencies]atomic.Int64
+	hurry   loop.Signal
 
 	// took is how long the last flush took, in nanoseconds.
 	took atomic.Int64
 }
 
 type ticket[T, R any] struct {
-	item   T
-	result chan result[R]
+	item    T
+	urgency Urgency
+	result  chan result[R]
 }
 
 type result[R any] struct {
@@ -109,6 +120,7 @@ func NewWeighed[T, R any](
 		cfg:    cfg,
 		pace:   cfg.Pace(),
 		stop:   stop,
+		hurry:  loop.NewSignal(),
 		queue:  make(chan *ticket[T, R], cfg.Queue),
 	}
 	for range cfg.Flushers {
@@ -169,8 +181,14 @@ func (b *Batcher[T, R]) TryDo(ctx context.Context, item T) (R, error) {
 
 func (b *Batcher[T, R]) do(ctx context.Context, t *ticket[T, R], put func(*ticket[T, R]) error) (R, error) {
 	var zero R
-	t.result = make(chan result[R], 1)
-	if err := b.enqueue(t, put); err != nil {
+	t.result, t.urgency = make(chan result[R], 1), urgencyOf(ctx)
+	first := b.waiting[t.urgency].Add(1) == 1
+	err := b.enqueue(t, put)
+	if first || len(b.queue)+1 >= b.cfg.MaxBatch {
+		b.hurry.Raise()
+	}
+	if err != nil {
+		b.waiting[t.urgency].Add(-1)
 		return zero, err
 	}
 	select {
@@ -234,31 +252,51 @@ func (b *Batcher[T, R]) next() []*ticket[T, R] {
 	if !open {
 		return nil
 	}
-	if rest := b.pace.Rest(time.Now()); rest > 0 && len(b.queue)+1 < b.cfg.MaxBatch { //nolint:forbidigo // It goes with the timer.
-		<-time.After(rest)
+	for rest := b.rest(); rest > 0; rest = b.rest() {
+		select {
+		case <-b.hurry:
+		case <-time.After(rest):
+		}
 	}
-	batch := b.fill(first)
-	b.pace.Begin(time.Now(), len(batch), time.Duration(b.took.Load())) //nolint:forbidigo // As above.
+	var batch []*ticket[T, R]
+	batch, b.wasHeavy = b.fill(first)
+	for _, t := range batch {
+		b.waiting[t.urgency].Add(-1)
+	}
+	b.pace.Begin(time.Now(), len(batch), time.Duration(b.took.Load())) //nolint:forbidigo // It goes with the timer.
 	return batch
 }
 
+// rest returns how long the next batch still waits for more items. The most urgent item decides.
+func (b *Batcher[T, R]) rest() time.Duration {
+	now := time.Now() //nolint:forbidigo // It goes with the timer of next.
+	switch {
+	case b.waiting[Immediate].Load() > 0, b.wasHeavy, len(b.queue)+1 >= b.cfg.MaxBatch:
+		return 0
+	case b.waiting[Paced].Load() > 0:
+		return b.pace.Rest(now)
+	default:
+		return b.cfg.Linger - now.Sub(b.pace.began)
+	}
+}
+
 // fill takes what has queued behind the first item, without waiting for more.
-func (b *Batcher[T, R]) fill(first *ticket[T, R]) []*ticket[T, R] {
-	batch := []*ticket[T, R]{first}
+func (b *Batcher[T, R]) fill(first *ticket[T, R]) (batch []*ticket[T, R], heavy bool) {
+	batch = []*ticket[T, R]{first}
 	weight := b.weight(first.item)
 	for len(batch) < b.cfg.MaxBatch && weight < b.cfg.MaxWeight {
 		select {
 		case t, open := <-b.queue:
 			if !open {
-				return batch
+				return batch, false
 			}
 			batch = append(batch, t)
 			weight += b.weight(t.item)
 		default:
-			return batch
+			return batch, false
 		}
 	}
-	return batch
+	return batch, weight >= b.cfg.MaxWeight
 }
 
 func (b *Batcher[T, R]) run(ctx context.Context, batch []*ticket[T, R]) {

@@ -13,6 +13,7 @@ import (
 	"waybill/internal/platform/fault"
 	"waybill/internal/platform/groupcommit"
 	"waybill/internal/platform/tracing"
+	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/recovery"
 	"waybill/outbox/internal/txn"
@@ -42,6 +43,9 @@ func (s *Service) Accept(ctx context.Context, sub Submission) (Answer, error) {
 	defer cancel()
 	waiting, span := tracing.Start(waiting, "commit intent")
 	o.traceParent = tracing.Parent(waiting)
+	if o.class() == policy.High {
+		waiting = groupcommit.WithUrgency(waiting, groupcommit.Immediate)
+	}
 	answer, err := s.batches.TryDo(waiting, o) // Concurrent orders reach commit as one batch.
 	span.Failed(err != nil).End("waybill.intent_id", answer.IntentID.String(), "waybill.result", string(answer.Kind))
 	queued = !errors.Is(err, groupcommit.ErrFull) && !errors.Is(err, groupcommit.ErrClosed)

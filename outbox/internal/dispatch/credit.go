@@ -6,8 +6,14 @@ import (
 	"time"
 )
 
-// creditLife is how long the place of a finished purchase stays open for the next.
-const creditLife = time.Second
+// creditLife returns how long the place of a finished purchase stays open for the next. It is short at a blind account,
+// because every call in flight there may need manual review if the carrier has stopped responding since the sale.
+func (a Account) creditLife() time.Duration {
+	if a.Resolves {
+		return 30 * time.Second
+	}
+	return time.Second
+}
 
 // credits spare a healthy account the two transactions of a counted purchase. Each sale lets one new purchase of the same
 // process take its place, as an acknowledgement does in TCP. When sales stop, so do these purchases.
@@ -16,19 +22,19 @@ type credits struct {
 	earned []time.Time
 }
 
-func (c *credits) add(now time.Time) {
+func (c *credits) add(now time.Time, life time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	expired, _ := slices.BinarySearchFunc(c.earned, now.Add(-creditLife), time.Time.Compare)
+	expired, _ := slices.BinarySearchFunc(c.earned, now.Add(-life), time.Time.Compare)
 	c.earned = append(c.earned[expired:], now)
 }
 
 // take uses the newest credit, so that a surplus expires.
-func (c *credits) take(now time.Time) bool {
+func (c *credits) take(now time.Time, life time.Duration) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	last := len(c.earned) - 1
-	if last < 0 || now.Sub(c.earned[last]) > creditLife {
+	if last < 0 || now.Sub(c.earned[last]) > life {
 		return false
 	}
 	c.earned = c.earned[:last]

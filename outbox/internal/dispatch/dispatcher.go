@@ -170,7 +170,7 @@ func (d *Dispatcher) Unmetered(ctx context.Context, a Account, need policy.Need)
 	// The latest state says which rule to try. It may be a little old, because a Session reads the account anyway.
 	latest := v.latest.Load()
 	free := latest == nil || latest.Unmetered(need, latest.clock(now))
-	credited := !free && need.Buys() && v.credits.take(now)
+	credited := !free && need.Buys() && v.credits.take(now, a.creditLife())
 	if !free && !credited && now.Sub(latest.readAt) < staleRefusal*d.cfg.Refresh {
 		return nil, nil
 	}

@@ -17,8 +17,13 @@ import (
 	"waybill/outbox/internal/txn"
 )
 
-// readPressureEvery is how often a worker that has purchases to start reads whether accepting is slow.
-const readPressureEvery = 100 * time.Millisecond
+const (
+	// readPressureEvery is how often a worker that has a backlog reads whether accepting is slow.
+	readPressureEvery = 100 * time.Millisecond
+
+	// urgentPoll is how often a worker looks for other jobs while it may start no bulk purchase.
+	urgentPoll = 20 * time.Millisecond
+)
 
 // intake is the state of the dispatcher's first decision: how many jobs this worker takes from River. Orders that are
 // held back here stay in the queue and cost nothing. Parking them would cost the database more than accepting them did.
@@ -31,40 +36,52 @@ type intake struct {
 
 // queueIntake is used by one goroutine at a time, because River fetches from a queue in one loop.
 type queueIntake struct {
+	name string
+
+	// pace spaces the fetches from a backlog. A full worker would otherwise fetch each time that one job ends.
 	pace groupcommit.Pace
 
-	// urgent is the size of the last fetch if that was cut short before it met a bulk purchase, and otherwise 0.
-	urgent int
+	// The last fetch was full if it reached its limit, and light if it took at most one job without being full.
+	full, light bool
 }
 
 // Fetch calls fetch, which takes up to limit jobs from a River queue, when and with the limit that the dispatcher allows.
 // room is the number of jobs that the worker has room for.
 func (d *Dispatcher) Fetch(ctx context.Context, queue string, room int, fetch func(limit int) ([]*rivertype.JobRow, error)) error {
 	q := d.queueIntake(queue)
-	if err := loop.Sleep(ctx, q.pace.Rest(d.cfg.Now())); err != nil {
+	limit, err := d.awaitTurn(ctx, q, room)
+	if err != nil {
 		return err
-	}
-	limit := room
-	if queue == jobs.SharedQueue {
-		allowed, err := d.bulkRoom(ctx)
-		if err == nil && allowed == 0 && q.urgent == 0 {
-			err = loop.Sleep(ctx, q.pace.Gather)
-		}
-		if err != nil {
-			return err
-		}
-		// Jobs come in order of priority. Taking at least one finds a packer's order, and doubling finds those behind it.
-		limit = min(room, max(1, allowed, 2*q.urgent))
 	}
 	began := d.cfg.Now()
 	fetched, err := fetch(limit)
 	q.pace.Begin(began, len(fetched), d.cfg.Now().Sub(began))
-	bulk := countNewBulk(fetched)
-	if q.urgent = 0; bulk == 0 && len(fetched) == limit {
-		q.urgent = limit
-	}
-	d.startBulk(bulk)
+	q.full = len(fetched) == limit
+	q.light = len(fetched) <= 1 && !q.full
+	d.startBulk(countNewBulk(fetched))
 	return err
+}
+
+// awaitTurn returns how many jobs to fetch, from 1 to room. It waits until bulk work may start, unless there are urgent jobs.
+func (d *Dispatcher) awaitTurn(ctx context.Context, q *queueIntake, room int) (int, error) {
+	for rested := !q.full; ; rested = true {
+		allowed, err := d.fetchRoom(ctx, q)
+		if err != nil {
+			return 0, err
+		}
+		wait := urgentPoll
+		if allowed > 0 {
+			if wait = min(wait, q.pace.Rest(d.cfg.Now())); rested || wait == 0 {
+				return min(room, allowed), nil
+			}
+		}
+		if urgent, err := jobs.CountUrgent(ctx, d.cfg.Txn, q.name, room); urgent > 0 || err != nil {
+			return min(room, max(urgent, allowed)), err
+		}
+		if err := loop.Sleep(ctx, wait); err != nil {
+			return 0, err
+		}
+	}
 }
 
 // countNewBulk counts the bulk purchases among jobs, except those that a round has released and so has counted already.
@@ -82,16 +99,13 @@ func (d *Dispatcher) queueIntake(queue string) *queueIntake {
 	d.intake.mu.Lock()
 	defer d.intake.mu.Unlock()
 	if d.intake.queues[queue] == nil {
-		d.intake.queues[queue] = &queueIntake{pace: d.cfg.Batch.Pace()}
+		d.intake.queues[queue] = &queueIntake{name: queue, pace: d.cfg.Batch.Pace()}
 	}
 	return d.intake.queues[queue]
 }
 
-// bulkRoom returns how many bulk purchases this worker may start now, whether by a fetch or by a release.
-func (d *Dispatcher) bulkRoom(ctx context.Context) (int, error) {
-	if d.cfg.MinBulkRate == 0 {
-		return math.MaxInt, nil
-	}
+// readPressure reads whether accepting is slow, unless the last reading is recent.
+func (d *Dispatcher) readPressure(ctx context.Context) error {
 	in := &d.intake
 	in.mu.Lock()
 	age := d.cfg.Now().Sub(in.readAt)
@@ -99,27 +113,67 @@ func (d *Dispatcher) bulkRoom(ctx context.Context) (int, error) {
 	if due {
 		in.readAt = d.cfg.Now()
 	}
-	in.mu.Unlock()
+	in.mu.Unlock() // The mutex is free during the query, so that a stalled database does not block the metrics.
+	if !due {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
+	defer cancel()
 	var p policy.Pressure
-	if due { // The mutex is free meanwhile, so that a stalled database does not block the metrics.
-		ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
-		defer cancel()
-		if err := d.cfg.Txn.DB.QueryRow(ctx, pressure.ReadSQL).Scan(&p.Signals, &p.Jobs); err != nil {
-			return 0, fmt.Errorf("reading whether accepting is slow: %w", err)
-		}
+	if err := d.cfg.Txn.DB.QueryRow(ctx, pressure.ReadSQL).Scan(&p.Signals, &p.Jobs); err != nil {
+		return fmt.Errorf("reading whether accepting is slow: %w", err)
 	}
 	in.mu.Lock()
 	defer in.mu.Unlock()
-	if due {
-		in.yield.Observe(p, d.cfg.Now())
+	in.yield.Observe(p, d.cfg.Now())
+	return nil
+}
+
+// fetchRoom returns how many new bulk purchases this worker may fetch from a queue now.
+func (d *Dispatcher) fetchRoom(ctx context.Context, q *queueIntake) (int, error) {
+	if d.cfg.MinBulkRate == 0 || q.name != jobs.SharedQueue {
+		return math.MaxInt, nil
 	}
-	return in.yield.Room(d.cfg.Now()), nil
+	if !q.light { // Under light load there is nothing to slow down, and each order saves this round trip.
+		if err := d.readPressure(ctx); err != nil {
+			return 0, err
+		}
+	}
+	d.intake.mu.Lock()
+	defer d.intake.mu.Unlock()
+	return d.intake.yield.Room(d.cfg.Now()), nil
 }
 
 func (d *Dispatcher) startBulk(n int) {
 	d.intake.mu.Lock()
 	defer d.intake.mu.Unlock()
 	d.intake.yield.Start(n, d.cfg.Now())
+}
+
+// RefundBulk records that a bulk purchase has been parked, so that its release does not count as a second purchase.
+func (d *Dispatcher) RefundBulk() {
+	d.intake.mu.Lock()
+	defer d.intake.mu.Unlock()
+	d.intake.yield.Refund()
+}
+
+// releaseRoom returns how many parked bulk purchases this worker may release now.
+func (d *Dispatcher) releaseRoom(ctx context.Context) (int, error) {
+	if d.cfg.MinBulkRate == 0 {
+		return math.MaxInt, nil
+	}
+	if err := d.readPressure(ctx); err != nil {
+		return 0, err
+	}
+	d.intake.mu.Lock()
+	defer d.intake.mu.Unlock()
+	return d.intake.yield.ReleaseRoom(d.cfg.Now()), nil
+}
+
+func (d *Dispatcher) releaseBulk(n int) {
+	d.intake.mu.Lock()
+	defer d.intake.mu.Unlock()
+	d.intake.yield.Release(n, d.cfg.Now())
 }
 
 // finishPurchase records the time from sending a purchase to storing its result.

@@ -55,6 +55,9 @@ const (
 	defaultPatience = 30 * time.Second
 )
 
+// Uncounted reports whether the permit is for a purchase that uses none of its account's limits.
+func (p *Permit) Uncounted() bool { return p.Purchase && !p.stored }
+
 // Covers reports whether the permit is valid for an order. If it is not, the order must ask in a [Session].
 func (p *Permit) Covers(t policy.Traits) bool { return p.unchecked == nil || !p.unchecked.SetsAside(t) }
 

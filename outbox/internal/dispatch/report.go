@@ -87,7 +87,7 @@ func (p *Permit) noteSale(r Report) {
 		v.sales.Add(1)
 	}
 	if s := v.latest.Load(); s != nil && s.Replaces(s.now) && !s.Unmetered(policy.Purchase, s.now) {
-		v.credits.add(p.d.cfg.Now())
+		v.credits.add(p.d.cfg.Now(), p.account.creditLife())
 	}
 }
 

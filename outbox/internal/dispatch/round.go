@@ -165,7 +165,7 @@ func (sv survey) moves() []move {
 
 // release commits a round, and updates the survey's accounts.
 func (d *Dispatcher) release(ctx context.Context, sv survey, accounts []Account, moves []move) (wait time.Duration, err error) {
-	allowed, err := d.bulkRoom(ctx)
+	allowed, err := d.releaseRoom(ctx)
 	if err != nil {
 		return 0, err
 	}
@@ -205,7 +205,7 @@ func (d *Dispatcher) release(ctx context.Context, sv survey, accounts []Account,
 	})
 	if err == nil {
 		maps.Copy(sv.accounts, s.accounts)
-		d.startBulk(allowed - left)
+		d.releaseBulk(allowed - left)
 	}
 	return wait, err
 }

@@ -134,9 +134,6 @@ func (s *Store) ClaimBatch(ctx context.Context, requests []ClaimRequest) ([]*Cla
 
 // claimIn takes the leases in tx, and sets claims[i] to the result of requests[i].
 func (s *Store) claimIn(ctx context.Context, tx pgx.Tx, requests []ClaimRequest, claims []*Claim) error {
-	if err := s.cfg.Guard(ctx, tx); err != nil {
-		return err
-	}
 	askedAt := s.cfg.Now()
 	taken, rows, err := s.takeLeases(ctx, tx, requests)
 	if err != nil {

@@ -38,8 +38,8 @@ type Config struct {
 	// KeyTTL is how long a completed idempotency key is kept.
 	KeyTTL time.Duration
 
-	// Guard fails a claim's transaction if purchases are not allowed on this database server.
-	Guard func(context.Context, pgx.Tx) error
+	// Guard adds a statement that fails a claim's batch if purchases are not allowed on this database server.
+	Guard func(*pgx.Batch)
 
 	// Batch configures the group commit of a step.
 	Batch func(step string) groupcommit.Config

@@ -43,6 +43,7 @@ func (s *Store) takeLeases(ctx context.Context, tx pgx.Tx, requests []ClaimReque
 		columns.Of("extra", "float8", func(r *ClaimRequest) float64 { return r.ExtraTime.Seconds() }))
 	byAccount, byDefault := t.Param(s.cfg.Leases.JSON()), t.Param(s.cfg.Leases.Default.Seconds())
 	batch := &pgx.Batch{}
+	s.cfg.Guard(batch)
 	batch.Queue(txn.DeclareSchema)
 	batch.Queue(`
 		UPDATE idempotency_keys AS k

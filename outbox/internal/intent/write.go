@@ -14,6 +14,7 @@ import (
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/search"
+	"waybill/outbox/internal/txn"
 	"waybill/outbox/internal/void"
 )
 
@@ -105,6 +106,9 @@ func (w *writes) note(r *Result, ev machine.Evidence, final bool) {
 	}
 }
 
+// fewDocuments is the number of documents up to which an INSERT for each is cheaper than one COPY.
+const fewDocuments = 4
+
 func (s *Store) write(ctx context.Context, tx pgx.Tx, w *writes) error {
 	batch := &pgx.Batch{}
 	queueLabels(batch, w.labels)
@@ -127,10 +131,17 @@ func (s *Store) write(ctx context.Context, tx pgx.Tx, w *writes) error {
 	if batch.Len() == 0 {
 		return nil
 	}
+	copied := w.documents
+	if len(copied) <= fewDocuments {
+		if err := document.Insert(ctx, txn.CopyInBatch(tx, batch), w.documents); err != nil {
+			return err
+		}
+		copied = nil
+	}
 	if err := tx.SendBatch(ctx, batch).Close(); err != nil {
 		return err
 	}
-	if err := document.Insert(ctx, tx, w.documents); err != nil {
+	if err := document.Insert(ctx, tx, copied); err != nil {
 		return err
 	}
 	if err := jobs.Insert(ctx, tx, s.cfg.River, slices.Concat(w.voids, w.reprints.Jobs)); err != nil {

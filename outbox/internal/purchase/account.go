@@ -107,7 +107,7 @@ func (s *Service) Limits(a Account) dispatch.Account {
 	d := dispatch.Account{
 		Name: name, RequestsPerMinute: a.RequestsPerMinute, RatePerSecond: a.RatePerSecond, DoubtBudget: a.DoubtBudget,
 		Lease: s.cfg.Leases.Of(name) + a.slotWaits(), Queue: jobs.SharedQueue,
-		Resolves:      caps.Class(0) != carrier.Blind,
+		Resolves:      !a.blind(),
 		Configuration: a.Carrier.Account() + " " + strconv.Itoa(int(a.OptionsSum)) + " " + a.Configuration,
 	}
 	if caps.Lookup != nil && (caps.Class(0) != carrier.Keyed || machine.ReplaysFailures(caps)) {

@@ -11,6 +11,7 @@ import (
 	"waybill/carrier"
 	"waybill/internal/contract/connector"
 	"waybill/internal/platform/fault"
+	"waybill/internal/platform/groupcommit"
 	"waybill/internal/platform/tracing"
 	"waybill/outbox/internal/failover"
 	"waybill/outbox/internal/intent"
@@ -156,6 +157,9 @@ func (a *Attempt) Complete(ctx context.Context, conclusion machine.Conclusion) e
 	result.JobID, result.Choices, result.Relocation = a.jobID, a.quoted, a.relocation
 	result.Staged = result.Files()
 	a.cfg.Documents.Stage(ctx, result.Staged, a.timeLeft()) // A document is durable before the commit that announces it.
+	if conclusion.Label != nil && a.pass.Account.blind() {
+		ctx = groupcommit.WithUrgency(ctx, groupcommit.Immediate) // Until the commit, only this process knows of the label.
+	}
 	completion, err := a.cfg.Intents.Complete(ctx, result, a.Deadline)
 	if err != nil {
 		a.logUnstored(conclusion.Label, err)

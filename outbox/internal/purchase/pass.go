@@ -6,6 +6,7 @@ import (
 	"github.com/riverqueue/river"
 
 	"waybill/carrier"
+	"waybill/internal/platform/groupcommit"
 	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/jobs"
@@ -94,7 +95,7 @@ func (w *Worker) UsePass(ctx context.Context, job *Job, p *Pass) error {
 			return err
 		}
 	}
-	return w.attempt(ctx, job, p)
+	return w.attempt(groupcommit.WithUrgency(ctx, w.urgency(job, p)), job, p)
 }
 
 // hasShare reports whether the job counts towards an account's share of the shared queue. Without shares, a carrier

@@ -13,6 +13,7 @@ import (
 	"github.com/riverqueue/river"
 
 	"waybill/internal/platform/columns"
+	"waybill/internal/platform/groupcommit"
 	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/intent"
@@ -42,6 +43,7 @@ type routed struct {
 // Route decides which account an order uses, and whether it goes now or is parked. Without a pass, the error is the
 // job's result for River.
 func (w *Worker) Route(ctx context.Context, job *Job) (*Pass, error) {
+	ctx = groupcommit.WithUrgency(ctx, w.urgency(job, nil))
 	// An abandoned request would leave its permit to expire.
 	r, err := w.routing.Do(context.WithoutCancel(ctx), routeRequest{worker: w, job: job, holder: uuid.New()})
 	switch {
@@ -50,6 +52,9 @@ func (w *Worker) Route(ctx context.Context, job *Job) (*Pass, error) {
 	case r.ended != nil:
 		w.ReportStored(w.Logger, r.account, *r.ended)
 	case errors.Is(r.result, dispatch.Parked):
+		if isBulk(job) {
+			w.cfg.Dispatcher.RefundBulk()
+		}
 		w.cfg.Dispatcher.Nudge()
 	}
 	return r.pass, r.result

@@ -10,7 +10,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"github.com/cenkalti/backoff/v4"
@@ -48,7 +47,9 @@ type Runner struct {
 	byKey bool
 }
 
-// ForBatches returns a runner for the transactions of group commits, which find all their rows by key.
+// ForBatches returns a runner for the transactions of group commits, which find all their rows by key. Each connection
+// plans their statements only once. Postgres would plan a small batch anew every time, because such a plan looks cheaper
+// than the general one, and planning a claim takes 30 times as long as running it.
 func (r Runner) ForBatches() Runner {
 	r.byKey = true
 	return r
@@ -60,18 +61,16 @@ func (r Runner) ForScans() Runner {
 	return r
 }
 
-// begin forces index lookups and bounds every statement. Without statistics, the planner would scan
-// tables of millions of rows to join a batch of a few hundred.
-const begin = `BEGIN ISOLATION LEVEL READ COMMITTED;
-` + bykey.NoScans + `;
-SET LOCAL enable_hashjoin = off;
-SET LOCAL enable_mergejoin = off;
-SET LOCAL statement_timeout = '5s';
-SET LOCAL idle_in_transaction_session_timeout = '5s'`
+const (
+	beginOnly = `BEGIN ISOLATION LEVEL READ COMMITTED`
 
-// genericPlans makes each connection plan a statement only once. Postgres would plan a small batch anew every time, because
-// such a plan looks cheaper than the general one. Planning a claim takes 30 times as long as running it.
-const genericPlans = `; SET LOCAL plan_cache_mode = force_generic_plan`
+	// limits forces index lookups and bounds every statement. Without statistics, the planner would scan
+	// tables of millions of rows to join a batch of a few hundred.
+	limits = `, set_config('enable_hashjoin', 'off', true), set_config('enable_mergejoin', 'off', true),
+		set_config('statement_timeout', '5s', true), set_config('idle_in_transaction_session_timeout', '5s', true)`
+
+	begin = beginOnly + `; ` + bykey.NoScans + limits
+)
 
 // ByKey returns the pool for single reads that find their rows by key.
 func (r Runner) ByKey() bykey.DB { return bykey.DB{Pool: r.DB} }
@@ -150,9 +149,6 @@ func (r Runner) run(ctx context.Context, event string, fn Func) error {
 		timeout = ScanTimeout
 		query += fmt.Sprintf("; SET LOCAL statement_timeout = %d", (timeout - time.Second).Milliseconds())
 	}
-	if r.byKey {
-		query += genericPlans
-	}
 	trying, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	conn, err := r.DB.Acquire(trying)
@@ -160,9 +156,11 @@ func (r Runner) run(ctx context.Context, event string, fn Func) error {
 		return fmt.Errorf("beginning: %w", Transient(err))
 	}
 	defer conn.Release()
-	tx, err := conn.BeginTx(trying, pgx.TxOptions{BeginQuery: query})
-	if err != nil {
-		return fmt.Errorf("beginning: %w", Transient(err))
+	var tx pgx.Tx = pipelinedTx{conn: conn.Conn()}
+	if !r.byKey {
+		if tx, err = conn.BeginTx(trying, pgx.TxOptions{BeginQuery: query}); err != nil {
+			return fmt.Errorf("beginning: %w", Transient(err))
+		}
 	}
 	defer rollback(ctx, tx)
 	if err := fn(trying, tx); err != nil {
@@ -193,7 +191,7 @@ func (r Runner) commit(ctx context.Context, conn *pgx.Conn) error {
 
 // rollback ends a transaction that is still open.
 func rollback(ctx context.Context, tx pgx.Tx) {
-	if tx.Conn().PgConn().TxStatus() == 'I' {
+	if !inTransaction(tx.Conn()) {
 		return
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Second)
@@ -221,9 +219,7 @@ func (r Runner) tryRead(ctx context.Context, scan func(pgx.Rows) error, sql stri
 	defer conn.Release() // After an error the transaction is still open, and the pool closes the connection.
 	warnings := durable.Watch(conn.Conn())
 	batch := &pgx.Batch{}
-	for statement := range strings.SplitSeq(begin+genericPlans, ";") {
-		batch.Queue(statement)
-	}
+	queueBegin(batch)
 	scanned := false
 	batch.Queue(sql, args...).Query(func(rows pgx.Rows) error {
 		err := scan(rows)

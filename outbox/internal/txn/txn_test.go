@@ -2,6 +2,7 @@ package txn_test
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/json/v2"
 	"errors"
@@ -281,4 +282,52 @@ func TestOutagesAreUnavailable(t *testing.T) {
 			require.ErrorIs(t, err, cause)
 		}
 	})
+}
+
+// A group commit sends its BEGIN with its first statement, whichever kind that is.
+func TestAGroupCommitIsOneTransaction(t *testing.T) {
+	t.Parallel()
+	const insert = `INSERT INTO written VALUES ($1)`
+	for name, first := range map[string]txn.Func{
+		"Exec": func(ctx context.Context, tx pgx.Tx) error { return exec(ctx, tx, insert, 1) },
+		"QueryRow": func(ctx context.Context, tx pgx.Tx) error {
+			return tx.QueryRow(ctx, insert+` RETURNING n`, 1).Scan(new(int))
+		},
+		"Batch": func(ctx context.Context, tx pgx.Tx) error {
+			batch := &pgx.Batch{}
+			batch.Queue(insert, 1).Exec(txn.Exactly("inserting", 1))
+			return tx.SendBatch(ctx, batch).Close()
+		},
+		"Copy": func(ctx context.Context, tx pgx.Tx) error {
+			_, err := tx.CopyFrom(ctx, pgx.Identifier{"written"}, []string{"n"}, pgx.CopyFromRows([][]any{{1}}))
+			return err
+		},
+		"AfterAStatementThatCannotBePrepared": func(ctx context.Context, tx pgx.Tx) error {
+			_ = exec(ctx, tx, `SELECT (`)
+			return exec(ctx, tx, insert, 1)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			n := &network{failure: io.EOF}
+			r := newRunner(t, time.Minute, n.dial).ForBatches()
+			testdb.Exec(t, r.DB, `CREATE TABLE written (n integer)`)
+			written := func() int { return testdb.Value[int](t, r.DB, `SELECT count(*) FROM written`) }
+
+			refused := errors.New("refused")
+			n.breakAt.Store(new("BEGIN"))
+			require.ErrorIs(t, r.InPlainTx(t.Context(), func(ctx context.Context, tx pgx.Tx) error { return cmp.Or(first(ctx, tx), refused) }), refused)
+			require.Nil(t, n.breakAt.Load(), "the first connection was broken")
+			require.Zero(t, written())
+
+			var settings string
+			require.NoError(t, r.InPlainTx(t.Context(), func(ctx context.Context, tx pgx.Tx) error {
+				return cmp.Or(first(ctx, tx), tx.QueryRow(ctx, `
+					SELECT concat_ws(' ', current_setting('statement_timeout'), current_setting('idle_in_transaction_session_timeout'),
+						current_setting('plan_cache_mode'), current_setting('enable_seqscan'))`).Scan(&settings))
+			}))
+			require.Equal(t, "5s 5s force_generic_plan off", settings)
+			require.Equal(t, 1, written())
+		})
+	}
 }

@@ -26,8 +26,15 @@ const (
 	signalCut             = 0.7
 	probeStep, probeCurve = 20, 2
 
-	// yieldBurst is how much unused allowance a worker keeps.
-	yieldBurst = 100 * time.Millisecond
+	// Purchases start in groups, so that they share their transactions. A group is the allowance of groupTime, up to groupSize.
+	groupTime = 100 * time.Millisecond
+	groupSize = 20
+
+	// yieldBurst is how much of its minimum a yielding worker can make up. Its machine is busy, so it is often late.
+	yieldBurst = 400 * time.Millisecond
+
+	// refundLimit is how much allowance a yielding worker keeps for parked purchases. It covers a new account's slow start.
+	refundLimit = 3 * time.Second
 
 	// signalLife is the time after which a signal no longer counts.
 	signalLife = 10 * time.Second
@@ -68,6 +75,10 @@ type Yield struct {
 	// tokens is the allowance, and started the moving rate of purchases per second. Both are as of updatedAt.
 	tokens, started float64
 	updatedAt       time.Time
+
+	// refunded is the allowance that was used for purchases which were then parked. Only releases may use it again, because
+	// a worker would otherwise park a paused account's whole backlog at full speed.
+	refunded float64
 }
 
 // Observe applies a reading of the counters.
@@ -94,10 +105,26 @@ func (y *Yield) Signalled(now time.Time) bool {
 	return quiet >= 0 && quiet < signalLife
 }
 
-// Room returns how many bulk purchases may start now.
+// Room returns how many bulk purchases may start now. It is 0 until a whole group may start.
 func (y *Yield) Room(now time.Time) int {
-	y.advance(now)
+	if limit := y.advance(now); y.tokens < min(limit*groupTime.Seconds(), groupSize) {
+		return 0
+	}
 	return int(y.tokens)
+}
+
+// ReleaseRoom is [Yield.Room] for parked purchases.
+func (y *Yield) ReleaseRoom(now time.Time) int { return y.Room(now) + int(y.refunded) }
+
+// Refund records that a purchase was parked instead of being sent.
+func (y *Yield) Refund() { y.refunded++ }
+
+// Release is [Yield.Start] for parked purchases.
+func (y *Yield) Release(n int, now time.Time) {
+	y.advance(now)
+	again := min(n, int(y.refunded))
+	y.refunded -= float64(again)
+	y.Start(n-again, now)
 }
 
 // Start records that n bulk purchases have started.
@@ -128,11 +155,13 @@ func (y *Yield) advance(now time.Time) float64 {
 	if y.inflow > startRate {
 		headroom = busyHeadroom
 	}
-	limit, burst := max(startRate, y.Minimum, headroom*recent), float64(startBurst)
+	limit, burst, refundable := max(startRate, y.Minimum, headroom*recent), float64(startBurst), 0.0
 	if y.Signalled(now) && !y.relieved {
 		n := now.Sub(y.signalledAt).Seconds() / y.roundTrip()
-		limit, burst = min(limit, y.base+probeStep*n+probeCurve*n*n*n), 1
+		limit = min(limit, y.base+probeStep*n+probeCurve*n*n*n)
+		burst, refundable = 1+y.Minimum*yieldBurst.Seconds(), limit*refundLimit.Seconds()
 	}
-	y.tokens = min(y.tokens+limit*passed, burst+limit*yieldBurst.Seconds())
+	y.tokens = min(y.tokens+limit*passed, burst+limit*groupTime.Seconds())
+	y.refunded = min(y.refunded, refundable)
 	return limit
 }

@@ -97,3 +97,63 @@ func TestAnOldSignalIsIgnored(t *testing.T) {
 	y.Observe(policy.Pressure{Signals: 9}, epoch.Add(time.Minute))
 	require.False(t, y.Signalled(epoch.Add(time.Minute)))
 }
+
+// yieldingAtMinimum returns a worker whose limit has fallen to the minimum.
+func yieldingAtMinimum() *backlog {
+	b := newBacklog(time.Second)
+	b.run(5, 2000, true)
+	return b
+}
+
+// signal passes some time, after which the API is still slow.
+func (b *backlog) signal(after time.Duration) {
+	b.now = b.now.Add(after)
+	b.pressure.Jobs += after.Milliseconds() * 2
+	b.pressure.Signals++
+	b.Observe(b.pressure, b.now)
+}
+
+func TestTheMinimumHoldsInGroupsAndOnABusyMachine(t *testing.T) {
+	t.Parallel()
+	for _, every := range []time.Duration{time.Millisecond, 20 * time.Millisecond, 400 * time.Millisecond} {
+		b := yieldingAtMinimum()
+		started, groups := 0, 0
+		for range 10 * time.Second / every {
+			b.signal(every)
+			n := b.Room(b.now)
+			b.Start(n, b.now)
+			started, groups = started+n, groups+min(n, 1)
+		}
+		require.InDelta(t, 10.5*minimumRate, started, 0.6*minimumRate, every)
+		require.LessOrEqual(t, groups, 101, every)
+	}
+}
+
+func TestTheMinimumHoldsIfEveryOrderIsParkedFirst(t *testing.T) {
+	t.Parallel()
+	b := yieldingAtMinimum()
+	// run fetches and parks orders for some seconds. A round follows each fetch if the account has room.
+	run := func(seconds int, hasRoom bool) (fetched, released int) {
+		for range 50 * seconds {
+			b.signal(20 * time.Millisecond)
+			n := b.Room(b.now)
+			b.Start(n, b.now)
+			for range n {
+				b.Refund()
+			}
+			if fetched += n; hasRoom {
+				n = b.ReleaseRoom(b.now)
+				b.Release(n, b.now)
+				released += n
+			}
+		}
+		return fetched, released
+	}
+	_, released := run(10, true)
+	require.InDelta(t, 10*minimumRate, released, 50)
+
+	fetched, _ := run(60, false)
+	require.InDelta(t, 60*minimumRate, fetched, 200, "a paused account's backlog is parked no faster")
+	_, released = run(1, true)
+	require.Less(t, released, 5*minimumRate, "nor is it released all at once")
+}

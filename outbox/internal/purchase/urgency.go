@@ -1,0 +1,38 @@
+package purchase
+
+import (
+	"waybill/carrier"
+	"waybill/internal/platform/groupcommit"
+	"waybill/outbox/internal/dispatch/policy"
+)
+
+// spareLingers is how much longer than a call a lease must be for its commits to linger, as a multiple of that wait.
+const spareLingers = 10
+
+// isBulk reports whether no caller is waiting for the job's order.
+func isBulk(job *Job) bool { return job.Priority > int(policy.High) }
+
+// urgency says how long a job's commits may wait for those of other jobs. p is nil before the job has a pass.
+// Most of a transaction's cost does not depend on its size, so bulk purchases wait as long as that is harmless.
+func (w *Worker) urgency(job *Job, p *Pass) groupcommit.Urgency {
+	switch {
+	case !isBulk(job):
+		return groupcommit.Immediate
+	case p != nil && w.canLinger(job, p):
+		return groupcommit.Patient
+	default:
+		return groupcommit.Paced
+	}
+}
+
+// canLinger reports whether a job holds nothing scarce: a part of its account's limits, one of the last places in the
+// worker, or a short lease. At a blind account every call is scarce, because of the doubt budget.
+func (w *Worker) canLinger(job *Job, p *Pass) bool {
+	name := p.Account.Carrier.Name()
+	return p.Permit != nil && p.Permit.Uncounted() && !p.Account.blind() &&
+		w.hasShare(job, name) && w.busy[name].Load() <= int64(p.Account.Share/2) &&
+		w.cfg.Leases.Of(name)-p.Account.Timeout >= spareLingers*w.cfg.Batch.Linger
+}
+
+// blind reports whether the account offers no way to learn the outcome of a purchase whose response was lost.
+func (a Account) blind() bool { return a.Carrier.Capabilities().Class(0) == carrier.Blind }
