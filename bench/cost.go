@@ -40,7 +40,7 @@ func (sp spending) ours() (sum time.Duration) {
 func (sp spending) service(total figure, per float64) []figure {
 	figures := []figure{total}
 	for _, program := range []string{"api", "worker", "postgres"} {
-		f := figure{What: total.What + ": " + program, Unit: total.Unit}
+		f := figure{What: total.What + ": " + program, Unit: total.Unit, MayBeZero: total.MayBeZero}
 		for name, t := range sp.processor {
 			if strings.HasPrefix(name, program) && name != "postgres for bench" {
 				f.Value += t.Seconds() / per

@@ -2,8 +2,12 @@ package main
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"slices"
 	"time"
+
+	"golang.org/x/sync/errgroup"
 )
 
 // throughputRelease compares a burst with the previous release.
@@ -25,17 +29,68 @@ func memorySamples(w work) (samples []sample) {
 	return samples
 }
 
+// costRelease returns a part that compares the CPU time per label with the previous release, in a wave at a constant rate.
+func costRelease(perSecond float64) func(*run) error {
+	return func(r *run) error {
+		r.workload.rate = perSecond
+		return r.alternate(r.previousRelease(), func(s *stack) ([]sample, error) {
+			// The first wave lets a new account's slow start end.
+			if _, _, err := s.offer(r.settings.Duration); err != nil {
+				return nil, err
+			}
+			w, err := s.burst(r.settings.Duration)
+			var samples []sample
+			for _, f := range w.spent.service(figure{What: "CPU per label", Unit: "ms"}, float64(w.labels)/1000) {
+				samples = append(samples, sample{figure: f})
+			}
+			samples[0].ratio.AtMost = .8
+			return append(samples, sample{figure: figure{What: "bought in the second half", Value: sized(r, w.steady, w.bought), Unit: "/s"}}), err
+		})
+	}
+}
+
 // latencyRelease compares the added latency at the average load with the previous release.
-func (r *run) latencyRelease() error { return r.latencyReleaseAt(averageRate) }
-
-// lightLatencyRelease does the same at a load that leaves CPU time to spare.
-func (r *run) lightLatencyRelease() error { return r.latencyReleaseAt(50) }
-
-func (r *run) latencyReleaseAt(perSecond float64) error {
+func (r *run) latencyRelease() error {
 	r.workload.announced = false
 	return r.alternate(r.previousRelease(), func(s *stack) ([]sample, error) {
-		parcels, err := s.packAt(packingRate{perSecond: perSecond, warmUp: 1, measured: 1})
-		return []sample{addedSample(parcels, perSecond, 50, 1.05), addedSample(parcels, perSecond, 99, 1.05)}, err
+		parcels, err := s.packAt(packingRate{perSecond: averageRate, warmUp: 1, measured: 1})
+		return []sample{addedSample(parcels, averageRate, 50, 1.05), addedSample(parcels, averageRate, 99, 1.05)}, err
+	})
+}
+
+// lightLatencyRelease does the same at loads that leave CPU time to spare.
+func (r *run) lightLatencyRelease() error { return r.lightLatency(r.previousRelease(), .8) }
+
+// lightLatency compares the added latency at 1 and 50 orders a second, whose ratios should be at most atMost.
+func (r *run) lightLatency(other rival, atMost float64) error {
+	r.workload.announced = false
+	return r.alternate(other, func(s *stack) (samples []sample, _ error) {
+		for _, rate := range []packingRate{{perSecond: 50, warmUp: 1, measured: 1}, {perSecond: 1, warmUp: 0, measured: 2}} {
+			parcels, err := s.packAt(rate)
+			if err != nil {
+				return nil, err
+			}
+			samples = append(samples, addedSample(parcels, rate.perSecond, 50, atMost))
+		}
+		return samples, nil
+	})
+}
+
+// packersRelease compares the added latency of packers beside a wave with the previous release.
+func (r *run) packersRelease() error {
+	const packerRate, waveRate = 20, 200
+	r.workload.rate = waveRate
+	return r.alternate(r.previousRelease(), func(s *stack) ([]sample, error) {
+		var wave errgroup.Group
+		wave.Go(func() error {
+			_, _, err := s.offer(3 * r.settings.Duration)
+			return err
+		})
+		parcels, err := s.packAt(packingRate{perSecond: packerRate, warmUp: 1, measured: 2})
+		if err := errors.Join(err, wave.Wait()); err != nil {
+			return nil, err
+		}
+		return []sample{addedSample(parcels, packerRate, 50, 1), addedSample(parcels, packerRate, 99, 1)}, s.checkAllBought()
 	})
 }
 
@@ -49,29 +104,69 @@ func addedSample(parcels []parcel, perSecond float64, percent int, atMost float6
 	return sample{figure{What: what, Value: percentile(added, percent), Unit: "ms"}, figure{AtMost: atMost}}
 }
 
-// peakRelease compares the start of a peak with the previous release. The database has been quiet, so Postgres has
-// made its plans for tiny tables.
+// peakRelease compares a peak with the previous release. The database has been quiet, so Postgres has made its plans for
+// tiny tables.
 func (r *run) peakRelease() error {
 	return r.alternate(r.previousRelease(), func(s *stack) ([]sample, error) {
 		if err := s.beQuiet(); err != nil {
 			return nil, err
 		}
-		s.rate = r.settings.Rate
-		shots, _, err := s.offer(r.settings.Duration)
+		samples, began, err := s.acceptPeak()
 		if err != nil {
 			return nil, err
 		}
-		w := work{answers: summarise(shots)}
-		atOnce := float64(w.answers.accepted) / float64(w.answers.all())
-		if err := s.checkAllBought(); err != nil {
+		var w work
+		if w.memory, err = s.memory(); err != nil {
 			return nil, err
 		}
-		w.memory, err = s.memory()
-		return append([]sample{
-			{figure: figure{What: "accepted at once", Value: atOnce, AtLeast: .999}},
-			{figure: figure{What: "time to accept, p99", Value: ms(w.answers.took, 99), Unit: "ms", Below: 250}},
-		}, memorySamples(w)...), err
+		if err := s.db.QueryRow(r.ctx, `SELECT count(*) FROM labels WHERE bought_at >= $1`, began).Scan(&w.labels); err != nil {
+			return nil, fmt.Errorf("counting labels: %w", err)
+		}
+		bought := figure{What: "bought meanwhile", Value: float64(w.labels) / time.Since(began).Seconds(), Unit: "/s", MayBeZero: true}
+		// Buying the backlog would take minutes in every turn. The parts named peak do that.
+		return slices.Concat(samples, []sample{{figure: bought}}, memorySamples(w)), cmp.Or(s.stopWorker(), s.checkSales())
 	})
+}
+
+// acceptRelease is peakRelease without a worker, which shows the API as it runs on cores of its own.
+func (r *run) acceptRelease() error {
+	return r.alternate(r.previousRelease(), func(s *stack) ([]sample, error) {
+		if err := cmp.Or(s.beQuiet(), s.stopWorker()); err != nil {
+			return nil, err
+		}
+		samples, _, err := s.acceptPeak()
+		return samples, err
+	})
+}
+
+// acceptPeak offers the peak's orders, and returns how they were accepted and at what cost.
+func (s *stack) acceptPeak() (samples []sample, began time.Time, _ error) {
+	before, err := s.spent()
+	if err != nil {
+		return nil, began, err
+	}
+	finish, err := s.profile("")
+	if err != nil {
+		return nil, began, err
+	}
+	s.rate = s.run.settings.Rate
+	shots, began, offerErr := s.offer(s.run.settings.Peak)
+	after, err := s.spent()
+	a := summarise(shots)
+	samples = []sample{
+		{figure: figure{What: "accepted at once", Value: float64(a.accepted) / float64(a.all()), AtLeast: .999}},
+		{figure: figure{What: "time to accept, p99", Value: ms(a.took, 99), Unit: "ms", Below: 250}},
+	}
+	for _, f := range after.minus(before).service(figure{What: "CPU", Unit: "cores", MayBeZero: true}, time.Since(began).Seconds()) {
+		samples = append(samples, sample{figure: f})
+	}
+	return samples, began, errors.Join(offerErr, err, finish())
+}
+
+// stopWorker stops the worker, which first stores the results of its calls.
+func (s *stack) stopWorker() error {
+	s.forget(s.worker)
+	return s.worker.stop()
 }
 
 // beQuiet buys a few labels, analyses the tables as autovacuum would, and buys a few more.

@@ -10,19 +10,7 @@ func (r *run) rivals() error {
 
 // latencyDBOS compares the added latency under light load with DBOS Transact. As with USPS, one request to its carrier
 // returns the label and its document.
-func (r *run) latencyDBOS() error {
-	r.workload.announced = false
-	return r.alternate(r.dbosTransact(), func(s *stack) (samples []sample, _ error) {
-		for _, rate := range []packingRate{{perSecond: 1, warmUp: 1, measured: 2}, {perSecond: 50, warmUp: 4, measured: 1}} {
-			parcels, err := s.packAt(rate)
-			if err != nil {
-				return nil, err
-			}
-			samples = append(samples, addedSample(parcels, rate.perSecond, 50, 1.3))
-		}
-		return samples, nil
-	})
-}
+func (r *run) latencyDBOS() error { return r.lightLatency(r.dbosTransact(), 1.3) }
 
 // serveDBOS starts DBOS Transact in place of the API and the worker.
 func (s *stack) serveDBOS() (err error) {
