@@ -2,8 +2,12 @@ package carrierhttp
 
 import (
 	"bytes"
+	"compress/zlib"
+	"encoding/binary"
+	"hash/crc32"
 	"image"
 	"image/png"
+	"slices"
 
 	"waybill/carrier"
 	"waybill/internal/platform/labelimage"
@@ -29,9 +33,39 @@ func CropLabel(d carrier.Document) carrier.Document {
 
 // PNG encodes an image. It returns the empty document if the image has no pixels.
 func PNG(img *image.Gray) carrier.Document {
+	if samples, bits := labelimage.Samples(img); bits == 1 && len(samples) > 0 {
+		return carrier.Document{Format: carrier.PNG, Content: oneBitPNG(img.Rect.Size(), samples)}
+	}
 	var out bytes.Buffer
 	if png.Encode(&out, img) != nil {
 		return carrier.Document{}
 	}
 	return carrier.Document{Format: carrier.PNG, Content: out.Bytes()}
+}
+
+// oneBitPNG returns a greyscale PNG with one bit per pixel. The standard encoder uses that depth only for paletted
+// images, which it reads pixel by pixel, and that takes as long as the rest of a label's conversion.
+//
+//nolint:gosec // The sizes fit 32 bits, because an image has at most labelimage.MaxPixels.
+func oneBitPNG(size image.Point, samples []byte) []byte {
+	var pixels bytes.Buffer
+	w := zlib.NewWriter(&pixels)
+	for row := range slices.Chunk(samples, len(samples)/size.Y) {
+		_, _ = w.Write([]byte{0}) // The row has no filter. Writing to a buffer cannot fail.
+		_, _ = w.Write(row)
+	}
+	_ = w.Close()
+
+	file := []byte("\x89PNG\r\n\x1a\n")
+	addChunk := func(name string, data []byte) {
+		chunk := append([]byte(name), data...)
+		file = binary.BigEndian.AppendUint32(file, uint32(len(data)))
+		file = binary.BigEndian.AppendUint32(append(file, chunk...), crc32.ChecksumIEEE(chunk))
+	}
+	header := binary.BigEndian.AppendUint32(nil, uint32(size.X))
+	header = binary.BigEndian.AppendUint32(header, uint32(size.Y))
+	addChunk("IHDR", append(header, 1, 0, 0, 0, 0)) // One bit, greyscale, deflate, standard filters, not interlaced.
+	addChunk("IDAT", pixels.Bytes())
+	addChunk("IEND", nil)
+	return file
 }

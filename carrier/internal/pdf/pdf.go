@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"image"
 	"strings"
+
+	"waybill/internal/platform/labelimage"
 )
 
 // labelWidth is 4 inches in points.
@@ -20,20 +22,20 @@ func Drawing(size image.Point, content []byte) []byte {
 	})
 }
 
-// Images returns one page for each image. A page is 4 inches wide and has the proportions of its image, which must
-// not be a sub-image.
+// Images returns one page for each image. A page is 4 inches wide and has the proportions of its image.
 func Images(images ...*image.Gray) []byte {
 	var pages []page
 	for _, img := range images {
+		samples, bits := labelimage.Samples(img)
 		var pixels bytes.Buffer
 		w := zlib.NewWriter(&pixels)
-		_, _ = w.Write(img.Pix) // Writing to a buffer cannot fail.
+		_, _ = w.Write(samples) // Writing to a buffer cannot fail.
 		_ = w.Close()
 		height := float64(labelWidth*img.Rect.Dy()) / float64(img.Rect.Dx())
 		pages = append(pages, page{
 			width: labelWidth, height: height, content: fmt.Appendf(nil, "%d 0 0 %g 0 0 cm /I1 Do", labelWidth, height), category: "/XObject << /I1",
-			resource: stream(fmt.Sprintf("/Subtype /Image /Width %d /Height %d /ColorSpace /DeviceGray /BitsPerComponent 8 /Filter /FlateDecode ",
-				img.Rect.Dx(), img.Rect.Dy()), pixels.Bytes()),
+			resource: stream(fmt.Sprintf("/Subtype /Image /Width %d /Height %d /ColorSpace /DeviceGray /BitsPerComponent %d /Filter /FlateDecode ",
+				img.Rect.Dx(), img.Rect.Dy(), bits), pixels.Bytes()),
 		})
 	}
 	return file(pages...)

@@ -75,6 +75,19 @@ func TestPDFKeepsEachPagesSize(t *testing.T) {
 	require.NotContains(t, string(result.Document.Content), "JavaScript")
 }
 
+func TestPDFUsesOneBitForABlackAndWhiteImage(t *testing.T) {
+	t.Parallel()
+	for level, want := range map[uint8]string{0xff: "/BitsPerComponent 1", 0xfe: "/BitsPerComponent 8"} {
+		img := image.NewGray(image.Rect(0, 0, 82, 123))
+		img.SetGray(81, 122, color.Gray{Y: level})
+		content, err := imagePDF(t.Context(), picture(t, img).Content, false)
+		require.NoError(t, err)
+		var merged bytes.Buffer
+		require.NoError(t, merge(t.Context(), &merged, [][]byte{content, content}))
+		require.Equal(t, 2, bytes.Count(merged.Bytes(), []byte(want)))
+	}
+}
+
 func TestPDFOfAFullWave(t *testing.T) {
 	t.Parallel()
 	var files [][]byte

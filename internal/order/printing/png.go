@@ -116,9 +116,10 @@ func writePages(ctx context.Context, paper types.Dim, pages []*image.Gray) ([]by
 	}
 	var kids types.Array
 	for _, img := range pages {
-		pictureRef, pictureErr := doc.IndRefForNewObject(stream(img.Pix, types.Dict{
+		samples, bits := labelimage.Samples(img)
+		pictureRef, pictureErr := doc.IndRefForNewObject(stream(samples, types.Dict{
 			"Type": types.Name("XObject"), "Subtype": types.Name("Image"), "ColorSpace": types.Name("DeviceGray"),
-			"Width": types.Integer(img.Rect.Dx()), "Height": types.Integer(img.Rect.Dy()), "BitsPerComponent": types.Integer(8),
+			"Width": types.Integer(img.Rect.Dx()), "Height": types.Integer(img.Rect.Dy()), "BitsPerComponent": types.Integer(bits),
 		}))
 		drawingRef, drawingErr := doc.IndRefForNewObject(stream(fmt.Appendf(nil, "%g 0 0 %g 0 0 cm /Label Do", paper.Width, paper.Height), types.Dict{}))
 		if err := errors.Join(pictureErr, drawingErr); err != nil {

@@ -97,3 +97,17 @@ func TestLaysOutAnImageOfAnySize(t *testing.T) {
 		}
 	}
 }
+
+func TestSamplesOfASubImage(t *testing.T) {
+	t.Parallel()
+	img := paper(20, 4, image.Rect(3, 1, 4, 2), image.Rect(12, 2, 13, 3))
+	img.SetGray(13, 1, color.Gray{Y: 0x80})
+
+	samples, bits := Samples(img.SubImage(image.Rect(3, 1, 13, 3)).(*image.Gray))
+	require.Equal(t, 1, bits, "the grey pixel is outside the sub-image")
+	require.Equal(t, []byte{0b01111111, 0b11000000, 0b11111111, 0b10000000}, samples)
+
+	samples, bits = Samples(img.SubImage(image.Rect(12, 1, 14, 3)).(*image.Gray))
+	require.Equal(t, 8, bits)
+	require.Equal(t, []byte{white, 0x80, 0, white}, samples)
+}
