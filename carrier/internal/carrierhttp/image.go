@@ -49,9 +49,9 @@ func PNG(img *image.Gray) carrier.Document {
 //nolint:gosec // The sizes fit 32 bits, because an image has at most labelimage.MaxPixels.
 func oneBitPNG(size image.Point, samples []byte) []byte {
 	var pixels bytes.Buffer
-	w := zlib.NewWriter(&pixels)
+	w, _ := zlib.NewWriterLevel(&pixels, zlib.BestSpeed) // The level is valid, and writing to a buffer cannot fail.
 	for row := range slices.Chunk(samples, len(samples)/size.Y) {
-		_, _ = w.Write([]byte{0}) // The row has no filter. Writing to a buffer cannot fail.
+		_, _ = w.Write([]byte{0}) // The row has no filter.
 		_, _ = w.Write(row)
 	}
 	_ = w.Close()

@@ -28,8 +28,8 @@ func Images(images ...*image.Gray) []byte {
 	for _, img := range images {
 		samples, bits := labelimage.Samples(img)
 		var pixels bytes.Buffer
-		w := zlib.NewWriter(&pixels)
-		_, _ = w.Write(samples) // Writing to a buffer cannot fail.
+		w, _ := zlib.NewWriterLevel(&pixels, zlib.BestSpeed) // The level is valid, and writing to a buffer cannot fail.
+		_, _ = w.Write(samples)
 		_ = w.Close()
 		height := float64(labelWidth*img.Rect.Dy()) / float64(img.Rect.Dx())
 		pages = append(pages, page{

@@ -42,50 +42,55 @@ func pageWidth(width, height int) int {
 
 // Upright returns the image as it looks on white paper, turned clockwise if it is wider than it is high.
 func Upright(img image.Image) *image.Gray {
-	src := onWhite(img)
-	width, height := src.Rect.Dy(), src.Rect.Dx()
-	if width >= height {
-		return src
+	src := indexed(img)
+	var levels [256]byte
+	for i, c := range src.Palette {
+		levels[i] = onWhite(c)
 	}
-	turned := image.NewGray(image.Rect(0, 0, width, height))
-	for x := range width {
-		for y, level := range row(src, width-1-x) {
-			turned.Pix[y*width+x] = level
+	// first is the offset in src of the result's top left pixel. right and down are the steps to a pixel's neighbours.
+	width, height := src.Rect.Dx(), src.Rect.Dy()
+	first, right, down := 0, 1, src.Stride
+	if width > height {
+		first, right, down = (height-1)*src.Stride, -src.Stride, 1
+		width, height = height, width
+	}
+	upright := image.NewGray(image.Rect(0, 0, width, height))
+	for y := range height {
+		pixels, offset := row(upright, y), first+y*down
+		for x := range pixels {
+			pixels[x] = levels[src.Pix[offset]]
+			offset += right
 		}
 	}
-	return turned
+	return upright
 }
 
-func onWhite(img image.Image) *image.Gray {
-	level := func(c color.Color) byte {
-		r, g, b, alpha := c.RGBA()
-		return byte(((19595*r+38470*g+7471*b)>>16 + 0xffff - alpha) >> 8) //nolint:gosec // The colour is premultiplied, so the sum has 16 bits.
+// onWhite returns the level of grey that a colour has on white paper.
+func onWhite(c color.Color) byte {
+	r, g, b, alpha := c.RGBA()
+	return byte(((19595*r+38470*g+7471*b)>>16 + 0xffff - alpha) >> 8) //nolint:gosec // The colour is premultiplied, so the sum has 16 bits.
+}
+
+// indexed returns the image with one byte per pixel. It shares the pixels of a paletted or grey image.
+func indexed(img image.Image) *image.Paletted {
+	greys := make(color.Palette, 256)
+	for i := range greys {
+		greys[i] = color.Gray{Y: byte(i)}
+	}
+	switch img := img.(type) {
+	case *image.Paletted:
+		return img
+	case *image.Gray:
+		return &image.Paletted{Pix: img.Pix, Stride: img.Stride, Rect: img.Rect, Palette: greys}
 	}
 	bounds := img.Bounds()
-	gray := image.NewGray(image.Rect(0, 0, bounds.Dx(), bounds.Dy()))
-	switch img := img.(type) {
-	case *image.Gray:
-		for y := range bounds.Dy() {
-			copy(row(gray, y), row(img, y))
-		}
-	case *image.Paletted:
-		var levels [256]byte
-		for i, c := range img.Palette {
-			levels[i] = level(c)
-		}
-		for y := range bounds.Dy() {
-			for x, index := range img.Pix[y*img.Stride:][:bounds.Dx()] {
-				gray.Pix[y*gray.Stride+x] = levels[index]
-			}
-		}
-	default:
-		for y := range bounds.Dy() {
-			for x := range bounds.Dx() {
-				gray.Pix[y*gray.Stride+x] = level(img.At(bounds.Min.X+x, bounds.Min.Y+y))
-			}
+	flat := image.NewPaletted(bounds, greys)
+	for y := bounds.Min.Y; y < bounds.Max.Y; y++ {
+		for x := bounds.Min.X; x < bounds.Max.X; x++ {
+			flat.SetColorIndex(x, y, onWhite(img.At(x, y)))
 		}
 	}
-	return gray
+	return flat
 }
 
 // Crop returns an upright label that is exactly 4 inches wide. It is 6 inches long, unless there is ink below the
@@ -118,14 +123,18 @@ func Pages(label *image.Gray) []*image.Gray {
 	// A thermal printer may not reach the very top of a label, so the second page has a margin.
 	rest := page(label, split-tenthInch, length, width, sixInches)
 	copy(rest.Pix, bytes.Repeat([]byte{white}, tenthInch*width))
-	if split == sixInches-tenthInch || hasBars(rest, 2*tenthInch) || hasInk(label, split-tenthInch+sixInches) {
+	if split == sixInches-tenthInch || hasBars(label, split, 2*tenthInch) || hasInk(label, split-tenthInch+sixInches) {
 		return nil
 	}
 	return []*image.Gray{page(label, 0, split, width, sixInches), rest}
 }
 
-// page returns a white page with the image's rows from top to bottom in its top left corner.
+// page returns a white page with the image's rows from top to bottom in its top left corner. If the image
+// fills the page from its first row, the page shares the image's pixels.
 func page(img *image.Gray, top, bottom, width, height int) *image.Gray {
+	if top == 0 && width == img.Rect.Dx() && height <= min(bottom, img.Rect.Dy()) {
+		return &image.Gray{Pix: img.Pix[:height*img.Stride], Stride: img.Stride, Rect: image.Rect(0, 0, width, height)}
+	}
 	out := &image.Gray{Pix: bytes.Repeat([]byte{white}, width*height), Stride: width, Rect: image.Rect(0, 0, width, height)}
 	for y := top; y < min(bottom, top+height, img.Rect.Dy()); y++ {
 		copy(row(out, y-top), row(img, y))
@@ -150,12 +159,12 @@ func inkRuns(pixels []byte) (n int) {
 	return n
 }
 
-// hasBars reports whether the image has a linear barcode of at least the given height. Unlike text, a barcode
-// has many edges that stay in the same columns from row to row.
-func hasBars(img *image.Gray, height int) bool {
+// hasBars reports whether the image has a linear barcode of at least the given height, in row top or below it.
+// Unlike text, a barcode has many edges that stay in the same columns from row to row.
+func hasBars(img *image.Gray, top, height int) bool {
 	const minBars = 15
 	edges := make([]int, img.Rect.Dx()) // The number of consecutive rows in which ink has begun in each column.
-	for y := range img.Rect.Dy() {
+	for y := top; y < img.Rect.Dy(); y++ {
 		var bars int
 		for x, pixels := 1, row(img, y); x < len(pixels); x++ {
 			if pixels[x] >= inkLevel || pixels[x-1] < inkLevel {

@@ -75,6 +75,19 @@ func TestUprightTurnsClockwise(t *testing.T) {
 	require.Equal(t, paper(2, 3, image.Rect(1, 0, 2, 1)), Upright(paper(3, 2, image.Rect(0, 0, 1, 1))))
 }
 
+func TestUprightReadsASubImage(t *testing.T) {
+	t.Parallel()
+	src, palette := paper(9, 9, image.Rect(2, 3, 3, 4)), color.Palette{color.White, color.Black}
+	for _, img := range []interface {
+		draw.Image
+		SubImage(image.Rectangle) image.Image
+	}{image.NewGray(src.Rect), image.NewPaletted(src.Rect, palette), image.NewRGBA(src.Rect)} {
+		draw.Draw(img, src.Rect, src, image.Point{}, draw.Src)
+		require.Equal(t, paper(2, 3, image.Rect(0, 0, 1, 1)), Upright(img.SubImage(image.Rect(2, 3, 4, 6))), "%T", img)
+		require.Equal(t, paper(2, 3, image.Rect(1, 0, 2, 1)), Upright(img.SubImage(image.Rect(2, 3, 5, 5))), "%T turned", img)
+	}
+}
+
 func TestTransparentPixelsAreWhite(t *testing.T) {
 	t.Parallel()
 	full := image.NewNRGBA(image.Rect(0, 0, 1, 3))
