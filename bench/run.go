@@ -46,6 +46,7 @@ var parts = []part{
 	{"release/throughput", (*run).throughputRelease, easypost, 3},
 	{"release/light", (*run).throughputRelease, light, 3},
 	{"release/blind", (*run).blindRelease, realistic, 1},
+	{"release/ups", (*run).upsRelease, ups, 2},
 	{"idle", (*run).idle, usps, 4},
 	{"usps/capacity", (*run).adapter, usps, 3},
 	{"usps/peak", (*run).peak, usps, 7},

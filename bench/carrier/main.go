@@ -30,6 +30,7 @@ func main() {
 	flag.Parse()
 	c.pdf = labelPDF(*size)
 	c.encoded = base64.StdEncoding.AppendEncode(nil, c.pdf)
+	c.upsImage = base64.StdEncoding.AppendEncode(nil, labelGIF())
 	if err := c.serve(*certificate); err != nil {
 		fmt.Fprintln(os.Stderr, "carrier:", err)
 		os.Exit(1)
@@ -41,6 +42,7 @@ type carrier struct {
 	trackLatency    time.Duration
 	seed            maphash.Seed
 	pdf, encoded    []byte
+	upsImage        []byte // in base64
 	url             string
 	caller          *caller
 	journal         *journal
@@ -108,13 +110,16 @@ func (c *carrier) handle(ctx *fasthttp.RequestCtx) {
 		time.Sleep(downloadLatency)
 		ctx.Response.SetBodyRaw(c.pdf)
 		c.journal.record(ctx, string(ctx.QueryArgs().Peek("reference")), false)
-	case path == "/oauth2/v3/token":
+	case path == "/oauth2/v3/token", path == "/security/v1/oauth/token":
 		ctx.SetBodyString(`{"access_token":"access","token_type":"Bearer","expires_in":28800}`)
 	case path == "/payments/v3/payment-authorization":
 		ctx.SetBodyString(`{"paymentAuthorizationToken":"payment"}`)
 	case path == "/labels/v3/label":
 		time.Sleep(latency)
 		c.sellUSPS(ctx)
+	case path == "/api/shipments/v2409/ship":
+		time.Sleep(latency)
+		c.sellUPS(ctx)
 	case path == "/tracking/v3r2/tracking":
 		c.caller.countTrackingRequest()
 		time.Sleep(c.trackLatency)
