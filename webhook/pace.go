@@ -2,6 +2,7 @@ package webhook
 
 import (
 	"net/http"
+	"slices"
 	"time"
 )
 
@@ -13,8 +14,20 @@ const (
 	// enoughPerSecond is the rate beyond which a batch does not grow.
 	enoughPerSecond = 1000
 
-	// slowBatch is the duration from which a batch does not grow. At twice this duration it shrinks, well before [Timeout].
+	// slowBatch is the response time from which a batch does not grow, so that a doubled batch ends well before [Timeout].
 	slowBatch = 2 * time.Second
+
+	// maxSlowdown is the factor by which doubling a batch may raise the response time. The factor is about 1 if the
+	// receiver has spare capacity, and 2 if it queues requests. It is less than 2 if other workers share the queue.
+	maxSlowdown = 1.3
+
+	// slowdownWait is how many response times pass before a size that slowed the receiver is tried again.
+	// Such trials therefore take about 3% of the time.
+	slowdownWait = 100
+
+	// maxBaselineAge is the number of batches after which the size starts again from atOnce. A baseline that was
+	// measured behind another worker's large batch is too high, and would otherwise keep the size too large.
+	maxBaselineAge = 150
 
 	// triesPerFailure tolerates 0.5% of failures, because a large batch would otherwise shrink after any stray error.
 	triesPerFailure = 200
@@ -24,9 +37,23 @@ const (
 )
 
 // pace is the size of an endpoint's batches. A fixed size would either limit a distant receiver, or overload a small one.
-// The size therefore doubles while there is a backlog, and halves if the receiver refuses events or queues them.
+// The size therefore doubles while there is a backlog, and halves if the receiver refuses events.
+//
+// A doubled batch delivers more only if the response time stays about the same. If the response time rises, the size
+// is limited to half for a while. It also starts again from atOnce, because the smaller sizes may have become too large as well.
 type pace struct {
-	size      int
+	size int
+
+	// baseline was measured before the size last doubled, and age is the number of batches since then.
+	baseline responseTimes
+	age      int
+
+	// slowed is true if a batch was much slower than the baseline, until a full, large batch is not. One slow batch
+	// proves nothing, because it may have had to open new connections.
+	slowed bool
+
+	// The size does not grow beyond limit until growsFrom.
+	limit     int
 	growsFrom time.Time
 }
 
@@ -34,25 +61,67 @@ func (p pace) batchSize() int { return max(p.size, atOnce) }
 
 // after returns the pace that follows a batch.
 func (p pace) after(tries []try, now time.Time) pace {
-	var took time.Duration
 	var failed int
 	for _, t := range tries {
-		took = max(took, t.took)
 		if t.answer.suggestsOverload() {
 			failed++
 		}
 	}
-	switch size := p.batchSize(); {
-	case failed > len(tries)/triesPerFailure || took > 2*slowBatch:
-		if p.size = size / 2; len(tries) > atOnce {
-			p.growsFrom = now.Add(growAgainAfter)
+	size, times := p.batchSize(), measure(tries)
+	took := times.typical
+	large := len(tries) > atOnce
+	slowed := large && times.slowerThan(p.baseline)
+	mayGrow := size < maxAtOnce && (2*size <= p.limit || !now.Before(p.growsFrom))
+	switch {
+	case failed > len(tries)/triesPerFailure:
+		if p.size = size / 2; large {
+			p.limit, p.growsFrom = size/2, now.Add(growAgainAfter)
 		}
-	case len(tries) == size && took < slowBatch && float64(size) < enoughPerSecond*took.Seconds() && !now.Before(p.growsFrom):
-		p.size = min(2*size, maxAtOnce)
+	case slowed && p.slowed:
+		return pace{limit: size / 2, growsFrom: now.Add(min(slowdownWait*took, growAgainAfter))}
+	case large && p.age >= maxBaselineAge:
+		return pace{limit: p.limit, growsFrom: p.growsFrom}
+	case !slowed && mayGrow && len(tries) == size && took < slowBatch && float64(size) < enoughPerSecond*took.Seconds():
+		p.size, p.baseline, p.age = min(2*size, maxAtOnce), times, 0
 	default:
 		p.size = min(size, 2*len(tries))
 	}
+	if slowed || large && len(tries) == size {
+		p.slowed = slowed
+	}
+	p.age++
 	return p
+}
+
+// responseTimes summarizes a batch without its fastest and its slowest eighth, so that a few outliers do not count.
+type responseTimes struct {
+	shortest time.Duration
+	typical  time.Duration // the mean of the slower half, where a queue shows most
+}
+
+func measure(tries []try) responseTimes {
+	n := len(tries)
+	if n == 0 {
+		return responseTimes{}
+	}
+	durations := make([]time.Duration, n)
+	for i := range tries {
+		durations[i] = tries[i].took
+	}
+	slices.Sort(durations)
+	slower := durations[n/2 : n-n/8]
+	var sum time.Duration
+	for _, d := range slower {
+		sum += d
+	}
+	return responseTimes{shortest: durations[n/8], typical: sum / time.Duration(len(slower))}
+}
+
+// slowerThan reports whether the response time has risen by more than maxSlowdown. Time that all requests have saved
+// is added back, because less traffic from other workers would otherwise hide the batch's own queue.
+func (r responseTimes) slowerThan(baseline responseTimes) bool {
+	saved := max(baseline.shortest-r.shortest, 0)
+	return (r.typical + saved).Seconds() > maxSlowdown*baseline.typical.Seconds()
 }
 
 // suggestsOverload is false if the receiver has accepted the event, or has rejected its content.
