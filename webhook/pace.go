@@ -25,7 +25,7 @@ const (
 	// Such trials therefore take about 3% of the time.
 	slowdownWait = 100
 
-	// maxBaselineAge is the number of batches after which the size starts again from atOnce. A baseline that was
+	// maxBaselineAge is the number of batches after which the last doubling is tested again. A baseline that was
 	// measured behind another worker's large batch is too high, and would otherwise keep the size too large.
 	maxBaselineAge = 150
 
@@ -79,8 +79,8 @@ func (p pace) after(tries []try, now time.Time) pace {
 		}
 	case slowed && p.slowed:
 		return pace{limit: size / 2, growsFrom: now.Add(min(slowdownWait*took, growAgainAfter))}
-	case large && p.age >= maxBaselineAge:
-		return pace{limit: p.limit, growsFrom: p.growsFrom}
+	case large && p.age >= maxBaselineAge && size != p.limit: // A size at its limit is tested by the next trial.
+		p.size, p.age = size/2, 0
 	case !slowed && mayGrow && len(tries) == size && took < slowBatch && float64(size) < enoughPerSecond*took.Seconds():
 		p.size, p.baseline, p.age = min(2*size, maxAtOnce), times, 0
 	default:

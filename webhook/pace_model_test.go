@@ -217,7 +217,7 @@ func TestPaceCorrectsABaselineThatIsTooHigh(t *testing.T) {
 	t.Parallel()
 	s := simulate(model{handlers: 16, latency: 20 * time.Millisecond}, 1, 1)
 	s.workers[0].pace = pace{size: maxAtOnce, baseline: responseTimes{typical: time.Second}}
-	s.run(2*time.Minute, 0)
+	s.run(5*time.Minute, 0)
 	require.Less(t, s.run(time.Minute, 0).meanBatch, 1.1*atOnce)
 }
 

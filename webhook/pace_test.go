@@ -45,8 +45,7 @@ func TestPaceUsesAReceiverWithoutOverloadingIt(t *testing.T) {
 			now = now.Add(tries[len(tries)-1].took)
 		}
 		capacity := float64(threads) / latency.Seconds()
-		// Doubling reaches at least half of the capacity, and starting again from atOnce costs a little of that.
-		require.Greater(t, delivered/period.Seconds(), min(400, 0.45*capacity))
+		require.Greater(t, delivered/period.Seconds(), min(400, capacity/2))
 		require.Less(t, failed/delivered, 0.01)
 	})
 }
