@@ -84,7 +84,10 @@ func TestRoundTripsOfOneOrder(t *testing.T) {
 
 			steps, commitsBefore := map[string]int64{}, w.commits.Load()
 			w.roundTrips.Store(0)
-			b.pack(func(step string) { steps[step] = w.roundTrips.Swap(0) })
+			b.pack(func(step string) {
+				steps[step] = w.roundTrips.Swap(0)
+				clock.pass(map[string]time.Duration{"read the account, and claim": time.Second}[step]) // The carrier takes a second.
+			})
 			require.Equal(t, map[string]int64{
 				"accept, and notify": 5, "fetch": 1, "read the account, and claim": 4, "complete": 3, "read the result": 1, "download": 1,
 			}, steps)

@@ -3,11 +3,14 @@ package accept
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/platform/columns"
 	"waybill/internal/platform/groupcommit"
+	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
 	"waybill/outbox/internal/waiters"
 )
@@ -55,23 +58,49 @@ func (w *Waiter) Wait(ctx context.Context, last Answer) (Answer, error) {
 	return answer, nil
 }
 
-// read returns the current results of intents.
+// read returns the current results of intents. Most are read when they have just ended, so it first tries their saved
+// responses, which cost a fraction of a full status.
 func (w *Waiter) read(ctx context.Context, ids []uuid.UUID) ([]Answer, error) {
-	found := make([]*status, len(ids))
-	err := w.txn.Read(ctx, func(rows pgx.Rows) error { return scanStatuses(rows, found, false) }, statusByID, ids)
-	if err != nil {
-		return nil, fmt.Errorf("reading the results of %d intents: %w", len(ids), err)
+	answers := make(map[uuid.UUID]Answer, len(ids))
+	if err := w.txn.Read(ctx, func(rows pgx.Rows) error { return scanSaved(rows, answers) }, savedByID, ids); err != nil {
+		return nil, fmt.Errorf("reading the responses of %d intents: %w", len(ids), err)
 	}
-	answers := make([]Answer, len(ids))
-	for i, s := range found {
+	others := slices.DeleteFunc(slices.Clone(ids), func(id uuid.UUID) bool { return answers[id].Kind == Final })
+	found := make([]*status, len(others))
+	if len(others) > 0 {
+		if err := w.txn.Read(ctx, func(rows pgx.Rows) error { return scanStatuses(rows, found, false) }, statusByID, others); err != nil {
+			return nil, fmt.Errorf("reading the results of %d intents: %w", len(others), err)
+		}
+	}
+	for _, s := range found {
 		if s == nil {
 			continue
 		}
-		if answers[i], err = s.current(); err != nil {
+		answer, err := s.current()
+		if err != nil {
 			return nil, err
 		}
+		answers[s.IntentID] = answer
 	}
-	return answers, nil
+	return columns.Values(ids, func(id *uuid.UUID) Answer { return answers[*id] }), nil
+}
+
+// savedByID selects the saved responses of those intents that are final and still have their key.
+const savedByID = `
+	SELECT i.intent_id, coalesce(i.label_id, ` + query.NilUUID + `), k.response_status, k.response_body
+	FROM unnest($1::uuid[]) AS t (intent_id)
+	CROSS JOIN LATERAL (SELECT * FROM label_intents AS i WHERE i.intent_id = t.intent_id LIMIT 1) AS i
+	CROSS JOIN LATERAL (SELECT * FROM idempotency_keys AS k WHERE k.caller_id = i.caller_id AND k.idem_key = i.idem_key LIMIT 1) AS k
+	WHERE i.finished_at IS NOT NULL AND k.response_status IS NOT NULL`
+
+func scanSaved(rows pgx.Rows, into map[uuid.UUID]Answer) error {
+	clear(into) // An earlier try may have read rows that a failover has lost.
+	a := Answer{Kind: Final}
+	_, err := pgx.ForEachRow(rows, []any{&a.IntentID, &a.LabelID, &a.Status, &a.Body}, func() error {
+		into[a.IntentID] = a
+		return nil
+	})
+	return err
 }
 
 // QueueDepth returns the number of requests whose wait is over, and whose result is about to be read.

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"math"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/riverqueue/river/rivertype"
@@ -23,6 +24,9 @@ const (
 
 	// urgentPoll is how often a worker looks for other jobs while it may start no bulk purchase.
 	urgentPoll = 20 * time.Millisecond
+
+	// spareRoom is the number of free places from which a worker can afford to let its jobs wait for their batches.
+	spareRoom = 200
 )
 
 // intake is the state of the dispatcher's first decision: how many jobs this worker takes from River. Orders that are
@@ -32,6 +36,9 @@ type intake struct {
 	yield  policy.Yield
 	readAt time.Time
 	queues map[string]*queueIntake
+
+	// room is the number of places that the last fetch from the shared queue has left free.
+	room atomic.Int64
 }
 
 // queueIntake is used by one goroutine at a time, because River fetches from a queue in one loop.
@@ -58,9 +65,15 @@ func (d *Dispatcher) Fetch(ctx context.Context, queue string, room int, fetch fu
 	q.pace.Begin(began, len(fetched), d.cfg.Now().Sub(began))
 	q.full = len(fetched) == limit
 	q.light = len(fetched) <= 1 && !q.full
+	if queue == jobs.SharedQueue {
+		d.intake.room.Store(int64(room - len(fetched)))
+	}
 	d.startBulk(countNewBulk(fetched))
 	return err
 }
+
+// HasSpareRoom reports whether this worker could run many more jobs of the shared queue than it does.
+func (d *Dispatcher) HasSpareRoom() bool { return d.intake.room.Load() >= spareRoom }
 
 // awaitTurn returns how many jobs to fetch, from 1 to room. It waits until bulk work may start, unless there are urgent jobs.
 func (d *Dispatcher) awaitTurn(ctx context.Context, q *queueIntake, room int) (int, error) {

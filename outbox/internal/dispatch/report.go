@@ -145,6 +145,9 @@ func (p *Permit) ObserveError(ctx context.Context, err error) {
 // carrier's next response carries the same information.
 func (d *Dispatcher) recordFaults(ctx context.Context, a Account, r Report) {
 	troubled := func() bool {
+		if s := d.view(a.Name).unchanged(); s != nil && !s.troubled && d.cfg.Now().Sub(s.readAt) < staleRefusal*d.cfg.Refresh {
+			return false // If another process has just stored a fault, a later sale clears it.
+		}
 		s, err := d.cached(ctx, a)
 		return err == nil && s.troubled
 	}

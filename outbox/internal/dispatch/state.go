@@ -172,6 +172,16 @@ func (d *Dispatcher) cached(ctx context.Context, a Account) (*state, error) {
 	return v.latest.Load(), v.err
 }
 
+// unchanged returns the latest state, or nil if this process has changed the account since it was cached.
+func (v *view) unchanged() *state {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if v.loadedAt.IsZero() {
+		return nil
+	}
+	return v.latest.Load()
+}
+
 func (v *view) invalidate() {
 	v.mu.Lock()
 	defer v.mu.Unlock()

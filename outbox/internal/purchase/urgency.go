@@ -4,6 +4,7 @@ import (
 	"waybill/carrier"
 	"waybill/internal/platform/groupcommit"
 	"waybill/outbox/internal/dispatch/policy"
+	"waybill/outbox/internal/jobs"
 )
 
 // spareLingers is how much longer than a call a lease must be for its commits to linger, as a multiple of that wait.
@@ -29,9 +30,9 @@ func (w *Worker) urgency(job *Job, p *Pass) groupcommit.Urgency {
 // worker, or a short lease. At a blind account every call is scarce, because of the doubt budget.
 func (w *Worker) canLinger(job *Job, p *Pass) bool {
 	name := p.Account.Carrier.Name()
-	return p.Permit != nil && p.Permit.Uncounted() && !p.Account.blind() &&
-		w.hasShare(job, name) && w.busy[name].Load() <= int64(p.Account.Share/2) &&
-		w.cfg.Leases.Of(name)-p.Account.Timeout >= spareLingers*w.cfg.Batch.Linger
+	roomy := job.Queue == jobs.SharedQueue && w.cfg.Dispatcher.HasSpareRoom() && w.busy[name].Load() <= int64(p.Account.Share/2)
+	longLease := w.cfg.Leases.Of(name)-p.Account.Timeout >= spareLingers*w.cfg.Batch.Linger
+	return p.Permit != nil && p.Permit.Uncounted() && !p.Account.blind() && roomy && longLease
 }
 
 // blind reports whether the account offers no way to learn the outcome of a purchase whose response was lost.
