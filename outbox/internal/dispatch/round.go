@@ -169,6 +169,11 @@ func (d *Dispatcher) release(ctx context.Context, sv survey, accounts []Account,
 	if err != nil {
 		return 0, err
 	}
+	if allowed == 0 && !sv.due && !sv.stale && len(moves) == 0 {
+		if urgent, err := d.urgentWaits(ctx, accounts); !urgent || err != nil {
+			return busyRound, err // A transaction for each bulk purchase would cost more than the purchase.
+		}
+	}
 	var s *Session
 	var left int
 	err = d.cfg.Txn.InTx(ctx, "release", func(ctx context.Context, tx pgx.Tx) (err error) {

@@ -165,6 +165,24 @@ func heads(ctx context.Context, tx pgx.Tx, account string, reachOf func(policy.N
 	return tickets, err
 }
 
+// urgentWaits reports whether any work that is parked for the accounts is not a bulk purchase.
+func (d *Dispatcher) urgentWaits(ctx context.Context, accounts []Account) (urgent bool, err error) {
+	err = d.read(ctx, func(batch *pgx.Batch) {
+		batch.Queue(`
+			SELECT EXISTS (
+				SELECT FROM unnest($1::text[]) AS c (name), unnest($2::smallint[]) AS n (need), LATERAL (
+					SELECT t.class FROM dispatch_tickets AS t WHERE t.carrier = c.name AND t.need = n.need
+					ORDER BY t.class, t.caller_id, t.since LIMIT 1
+				) AS first
+				WHERE n.need = $3 OR first.class <= $4
+			)`,
+			columns.Values(accounts, func(a *Account) string { return a.Name }),
+			columns.Values(policy.StoredNeeds, func(n *policy.Need) int16 { return int16(*n) }), int16(policy.Request), int16(policy.High),
+		).QueryRow(func(row pgx.Row) error { return row.Scan(&urgent) })
+	})
+	return urgent, err
+}
+
 // route is a group of tickets that wait for one account and may move to the same others.
 type route struct {
 	Account  string

@@ -33,8 +33,8 @@ const (
 	// yieldBurst is how much of its minimum a yielding worker can make up. Its machine is busy, so it is often late.
 	yieldBurst = 400 * time.Millisecond
 
-	// refundLimit is how much allowance a yielding worker keeps for parked purchases. It covers a new account's slow start.
-	refundLimit = 3 * time.Second
+	// refundLimit is how much allowance a yielding worker keeps for parked purchases. More would be released in one burst.
+	refundLimit = 500 * time.Millisecond
 
 	// signalLife is the time after which a signal no longer counts.
 	signalLife = 10 * time.Second
@@ -107,14 +107,22 @@ func (y *Yield) Signalled(now time.Time) bool {
 
 // Room returns how many bulk purchases may start now. It is 0 until a whole group may start.
 func (y *Yield) Room(now time.Time) int {
-	if limit := y.advance(now); y.tokens < min(limit*groupTime.Seconds(), groupSize) {
+	if group := groupOf(y.advance(now)); y.tokens < group {
 		return 0
 	}
 	return int(y.tokens)
 }
 
-// ReleaseRoom is [Yield.Room] for parked purchases.
-func (y *Yield) ReleaseRoom(now time.Time) int { return y.Room(now) + int(y.refunded) }
+// ReleaseRoom is [Yield.Room] for parked purchases. Half a group is enough, so that they get the allowance before
+// new orders do, which would only be parked behind them.
+func (y *Yield) ReleaseRoom(now time.Time) int {
+	if group := groupOf(y.advance(now)); y.tokens+y.refunded < group/2 {
+		return 0
+	}
+	return int(y.tokens) + int(y.refunded)
+}
+
+func groupOf(limit float64) float64 { return min(limit*groupTime.Seconds(), groupSize) }
 
 // Refund records that a purchase was parked instead of being sent.
 func (y *Yield) Refund() { y.refunded++ }

@@ -155,5 +155,5 @@ func TestTheMinimumHoldsIfEveryOrderIsParkedFirst(t *testing.T) {
 	fetched, _ := run(60, false)
 	require.InDelta(t, 60*minimumRate, fetched, 200, "a paused account's backlog is parked no faster")
 	_, released = run(1, true)
-	require.Less(t, released, 5*minimumRate, "nor is it released all at once")
+	require.Less(t, released, 2*minimumRate, "nor is it released all at once")
 }
