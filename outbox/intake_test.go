@@ -85,12 +85,12 @@ func TestOnlyNewBulkPurchasesStayInTheQueue(t *testing.T) {
 	require.Equal(t, 10, limit(SharedQueue, 1000), "released purchases have been counted already")
 
 	clock.pass(200 * time.Millisecond)
-	require.Greater(t, limit(SharedQueue, 1000), 20, "bulk purchases start in groups")
+	require.InDelta(t, 15, limit(SharedQueue, 1000), 2, "bulk purchases start in groups")
 }
 
 func TestRoundsReleasePackersWhileYielding(t *testing.T) {
 	t.Parallel()
-	b, _ := yielding(t)
+	b, clock := yielding(t)
 	other := setupOn(t, b.db, b.carrier)
 	other.pause("sim")
 	for range 3 {
@@ -100,23 +100,29 @@ func TestRoundsReleasePackersWhileYielding(t *testing.T) {
 	other.resume("sim")
 	b.dispatch()
 	require.Zero(t, b.count(`SELECT count(*) FROM dispatch_tickets WHERE class = $1`, policy.High))
-	require.Equal(t, 2, b.count(`SELECT count(*) FROM dispatch_tickets`), "a round always releases one bulk purchase")
+	require.Equal(t, 2, b.count(`SELECT count(*) FROM dispatch_tickets`), "one bulk purchase shares their transaction")
+	clock.pass(200 * time.Millisecond)
+	b.dispatch()
+	require.Zero(t, b.count(`SELECT count(*) FROM dispatch_tickets`))
 }
 
 func TestAParkedPurchaseCountsOnceWhileYielding(t *testing.T) {
 	t.Parallel()
 	b, _ := yielding(t)
 	other := setupOn(t, b.db, b.carrier)
+	b.warm()
 	b.pause("sim")
-	for range 4 {
+	for range 12 {
 		for _, worker := range []*testBundle{b, other} {
 			_, id := b.accepted()
 			require.ErrorIs(t, worker.buyer.Work(t.Context(), b.bulkJob(id)), dispatch.Parked)
 		}
 	}
 	b.resume("sim")
-	b.dispatch()
-	require.Equal(t, 4, b.count(`SELECT count(*) FROM dispatch_tickets`), "the worker releases as many as it has parked")
+	for range 2 {
+		b.dispatch()
+		require.Equal(t, 12, b.count(`SELECT count(*) FROM dispatch_tickets`), "the worker releases as many as it has parked")
+	}
 }
 
 // bulkJob returns the job of an order as a worker fetches it from the shared queue.

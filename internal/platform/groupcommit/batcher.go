@@ -181,7 +181,7 @@ func (b *Batcher[T, R]) TryDo(ctx context.Context, item T) (R, error) {
 
 func (b *Batcher[T, R]) do(ctx context.Context, t *ticket[T, R], put func(*ticket[T, R]) error) (R, error) {
 	var zero R
-	t.result, t.urgency = make(chan result[R], 1), urgencyOf(ctx)
+	t.result, t.urgency = make(chan result[R], 1), UrgencyOf(ctx)
 	first := b.waiting[t.urgency].Add(1) == 1
 	err := b.enqueue(t, put)
 	if first || len(b.queue)+1 >= b.cfg.MaxBatch {

@@ -25,7 +25,8 @@ func WithUrgency(ctx context.Context, u Urgency) context.Context {
 	return context.WithValue(ctx, urgencyKey{}, u)
 }
 
-func urgencyOf(ctx context.Context) Urgency {
+// UrgencyOf returns the urgency that a context gives its items.
+func UrgencyOf(ctx context.Context) Urgency {
 	u, _ := ctx.Value(urgencyKey{}).(Urgency)
 	return u
 }

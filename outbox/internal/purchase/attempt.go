@@ -153,13 +153,13 @@ func (a *Attempt) Complete(ctx context.Context, conclusion machine.Conclusion) e
 	} else {
 		a.fetchForReview(ctx, conclusion.Evidence)
 	}
+	if conclusion.Label != nil && a.pass.Account.blind() {
+		ctx = groupcommit.WithUrgency(ctx, groupcommit.Immediate) // Until the commit, only this process knows of the label.
+	}
 	result := a.Result(conclusion, a.cfg.Now())
 	result.JobID, result.Choices, result.Relocation = a.jobID, a.quoted, a.relocation
 	result.Staged = result.Files()
 	a.cfg.Documents.Stage(ctx, result.Staged, a.timeLeft()) // A document is durable before the commit that announces it.
-	if conclusion.Label != nil && a.pass.Account.blind() {
-		ctx = groupcommit.WithUrgency(ctx, groupcommit.Immediate) // Until the commit, only this process knows of the label.
-	}
 	completion, err := a.cfg.Intents.Complete(ctx, result, a.Deadline)
 	if err != nil {
 		a.logUnstored(conclusion.Label, err)
