@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"cmp"
 	"net/http"
 	"slices"
 	"time"
@@ -29,6 +30,10 @@ const (
 	// measured behind another worker's large batch is too high, and would otherwise keep the size too large.
 	maxBaselineAge = 150
 
+	// A receiver that cannot take atOnce events gets as few as minAtOnce, for at least minReduction.
+	minAtOnce    = 4
+	minReduction = 10 * time.Second
+
 	// triesPerFailure tolerates 0.5% of failures, because a large batch would otherwise shrink after any stray error.
 	triesPerFailure = 200
 
@@ -55,9 +60,12 @@ type pace struct {
 	// The size does not grow beyond limit until growsFrom.
 	limit     int
 	growsFrom time.Time
+
+	// reduced, if set, is a size below atOnce that applies until growsFrom.
+	reduced int
 }
 
-func (p pace) batchSize() int { return max(p.size, atOnce) }
+func (p pace) batchSize() int { return cmp.Or(p.reduced, max(p.size, atOnce)) }
 
 // after returns the pace that follows a batch.
 func (p pace) after(tries []try, now time.Time) pace {
@@ -72,7 +80,15 @@ func (p pace) after(tries []try, now time.Time) pace {
 	large := len(tries) > atOnce
 	slowed := large && times.slowerThan(p.baseline)
 	mayGrow := size < maxAtOnce && (2*size <= p.limit || !now.Before(p.growsFrom))
+	// A receiver that accepts nothing is down, and a few failures may be caused by their events.
+	overwhelmed := !large && len(tries) == size && failed >= size/4 && failed < size
 	switch {
+	case overwhelmed:
+		return pace{reduced: max(size/2, minAtOnce), growsFrom: now.Add(min(max(slowdownWait*took, minReduction), growAgainAfter))}
+	case p.reduced > 0 && now.Before(p.growsFrom):
+		return p
+	case p.reduced > 0:
+		return pace{}
 	case failed > len(tries)/triesPerFailure:
 		if p.size = size / 2; large {
 			p.limit, p.growsFrom = size/2, now.Add(growAgainAfter)

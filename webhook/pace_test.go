@@ -2,6 +2,7 @@ package webhook
 
 import (
 	"net/http"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -65,4 +66,65 @@ func TestBatchesGrowWithABacklogAndShrinkWithoutOne(t *testing.T) {
 		return requests.Load() - before
 	}
 	require.Equal(t, []int64{atOnce, 2 * atOnce, 1, atOnce}, []int64{batch(3*atOnce + 1), batch(0), batch(0), batch(3 * atOnce)})
+}
+
+func TestAReceiverThatCannotTakeTheUsualBatchGetsSmallerOnes(t *testing.T) {
+	t.Parallel()
+	respond := func(status int, took time.Duration) try { return try{answer: answer{status: status}, took: took} }
+	shedding := func(slots int) func(int) try {
+		return func(i int) try {
+			if i >= slots {
+				return respond(http.StatusTooManyRequests, time.Millisecond)
+			}
+			return respond(http.StatusOK, 50*time.Millisecond)
+		}
+	}
+	for name, receiver := range map[string]func(position int) try{
+		"RefusesAbove4":  shedding(4),
+		"RefusesAbove8":  shedding(8),
+		"RefusesAbove20": shedding(20),
+		"QueuesBeyondTheTimeout": func(i int) try {
+			if took := time.Duration(i+1) * 700 * time.Millisecond; took < Timeout {
+				return respond(http.StatusOK, took)
+			}
+			return respond(0, Timeout)
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			var p pace
+			var sent, failed float64
+			now := time.Unix(0, 0)
+			run := func(period time.Duration, receiver func(int) try) {
+				for end := now.Add(period); now.Before(end); {
+					tries := make([]try, p.batchSize())
+					var longest time.Duration
+					for i := range tries {
+						tries[i] = receiver(i)
+						longest = max(longest, tries[i].took)
+						if sent++; tries[i].answer.suggestsOverload() {
+							failed++
+						}
+					}
+					now = now.Add(longest)
+					p = p.after(tries, now)
+				}
+			}
+			run(time.Hour, receiver)
+			require.Less(t, failed/sent, 0.06)
+			run(growAgainAfter+time.Minute, shedding(maxAtOnce))
+			require.GreaterOrEqual(t, p.batchSize(), atOnce, "the receiver has recovered")
+		})
+	}
+}
+
+func TestAnOutageOrAFewFailingEventsDoNotReduceTheBatch(t *testing.T) {
+	t.Parallel()
+	for _, failing := range []int{1, atOnce/4 - 1, atOnce} {
+		tries := slices.Repeat([]try{{answer: answer{status: http.StatusOK}}}, atOnce)
+		for i := range failing {
+			tries[i].answer.status = http.StatusInternalServerError
+		}
+		require.Equal(t, atOnce, pace{}.after(tries, time.Unix(0, 0)).batchSize(), failing)
+	}
 }
