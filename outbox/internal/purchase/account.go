@@ -71,6 +71,9 @@ func (a Account) enterGate() (done func(carrier.Outcome), wait time.Duration) {
 	return a.Gate.Enter()
 }
 
+// blind reports whether the account offers no way to learn the outcome of a purchase whose response was lost.
+func (a Account) blind() bool { return a.Carrier.Capabilities().Class(0) == carrier.Blind }
+
 func (a Account) gateDown() bool {
 	breaker, ok := a.Gate.(interface{ Down() bool })
 	return ok && breaker.Down()

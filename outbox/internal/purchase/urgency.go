@@ -1,7 +1,6 @@
 package purchase
 
 import (
-	"waybill/carrier"
 	"waybill/internal/platform/groupcommit"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/jobs"
@@ -27,13 +26,10 @@ func (w *Worker) urgency(job *Job, p *Pass) groupcommit.Urgency {
 }
 
 // canLinger reports whether a job holds nothing scarce: a part of its account's limits, one of the last places in the
-// worker, or a short lease. At a blind account every call is scarce, because of the doubt budget.
+// worker, or a short lease.
 func (w *Worker) canLinger(job *Job, p *Pass) bool {
 	name := p.Account.Carrier.Name()
 	roomy := job.Queue == jobs.SharedQueue && w.cfg.Dispatcher.HasSpareRoom() && w.busy[name].Load() <= int64(p.Account.Share/2)
 	longLease := w.cfg.Leases.Of(name)-p.Account.Timeout >= spareLingers*w.cfg.Batch.Linger
-	return p.Permit != nil && p.Permit.Uncounted() && !p.Account.blind() && roomy && longLease
+	return p.Permit != nil && p.Permit.Uncounted() && roomy && longLease
 }
-
-// blind reports whether the account offers no way to learn the outcome of a purchase whose response was lost.
-func (a Account) blind() bool { return a.Carrier.Capabilities().Class(0) == carrier.Blind }
