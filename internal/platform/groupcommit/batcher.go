@@ -2,7 +2,7 @@
 // blocks; a flusher takes whatever has queued, runs one flush for all of it and hands every caller
 // its own result.
 //
-// Under light load, an item is flushed at once. Under heavy load, items get a moment to gather, which depends on their [Urgency].
+// An item's [Urgency] says how long its batch may wait for others. By default, it waits only under heavy load.
 // A flush that fails because of one item's data is split until that item fails alone. Nothing here knows
 // about databases.
 package groupcommit
