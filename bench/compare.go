@@ -49,11 +49,14 @@ func (r *run) alternate(other rival, measure func(*stack) ([]sample, error)) err
 		}
 	}
 	for i, first := range taken[0][0] {
-		ours, theirs, ratio := first.figure, figure{Unit: first.figure.Unit}, first.ratio
+		ours, theirs, ratio := first.figure, figure{Unit: first.figure.Unit, MayBeZero: first.figure.MayBeZero}, first.ratio
 		ours.setMedian(taken[0], i)
 		theirs.setMedian(taken[1], i)
 		theirs.What, ratio.What, ratio.Value = "  "+other.name, "  ratio of the medians", ours.Value/theirs.Value
-		r.report.add(ours, theirs, ratio)
+		r.report.add(ours, theirs)
+		if theirs.Value != 0 || ratio.aim() != "" { // A program that was idle has no ratio.
+			r.report.add(ratio)
+		}
 	}
 	return nil
 }

@@ -44,7 +44,7 @@ func costRelease(perSecond float64) func(*run) error {
 				samples = append(samples, sample{figure: f})
 			}
 			samples[0].ratio.AtMost = .8
-			return append(samples, sample{figure: figure{What: "bought in the second half", Value: sized(r, w.steady, w.bought), Unit: "/s"}}), err
+			return append(samples, sample{figure: figure{What: "bought", Value: w.bought, Unit: "/s"}}), err
 		})
 	}
 }
