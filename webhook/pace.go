@@ -30,15 +30,14 @@ const (
 	// measured behind another worker's large batch is too high, and would otherwise keep the size too large.
 	maxBaselineAge = 150
 
-	// A receiver that cannot take atOnce events gets as few as minAtOnce, for at least minReduction.
-	minAtOnce    = 4
-	minReduction = 10 * time.Second
+	// A receiver that cannot take atOnce events gets as few as minAtOnce.
+	minAtOnce = 4
 
 	// triesPerFailure tolerates 0.5% of failures, because a large batch would otherwise shrink after any stray error.
 	triesPerFailure = 200
 
-	// growAgainAfter is how long a batch stays small after it has overloaded the receiver.
-	growAgainAfter = 10 * time.Minute
+	// shortestLimit and longestLimit bound how long batches stay smaller after one has overloaded the receiver.
+	shortestLimit, longestLimit = 10 * time.Second, 10 * time.Minute
 )
 
 // pace is the size of an endpoint's batches. A fixed size would either limit a distant receiver, or overload a small one.
@@ -57,15 +56,14 @@ type pace struct {
 	// proves nothing, because it may have had to open new connections.
 	slowed bool
 
-	// The size does not grow beyond limit until growsFrom.
+	// limit, if set, caps the size until limitEnds. Only a limit makes a batch smaller than atOnce.
 	limit     int
-	growsFrom time.Time
-
-	// reduced, if set, is a size below atOnce that applies until growsFrom.
-	reduced int
+	limitEnds time.Time
 }
 
-func (p pace) batchSize() int { return cmp.Or(p.reduced, max(p.size, atOnce)) }
+func (p pace) batchSize() int { return min(max(p.size, atOnce), p.ceiling()) }
+
+func (p pace) ceiling() int { return cmp.Or(p.limit, maxAtOnce) }
 
 // after returns the pace that follows a batch.
 func (p pace) after(tries []try, now time.Time) pace {
@@ -77,32 +75,29 @@ func (p pace) after(tries []try, now time.Time) pace {
 	}
 	size, times := p.batchSize(), measure(tries)
 	took := times.typical
-	large := len(tries) > atOnce
+	full, large := len(tries) == size, len(tries) > atOnce
+	failing := failed > len(tries)/triesPerFailure
 	slowed := large && times.slowerThan(p.baseline)
-	mayGrow := size < maxAtOnce && (2*size <= p.limit || !now.Before(p.growsFrom))
 	// A receiver that accepts nothing is down, and a few failures may be caused by their events.
-	overwhelmed := !large && len(tries) == size && failed >= size/4 && failed < size
+	overwhelmed := full && failed >= size/4 && failed < size
+	wantsMore := full && took < slowBatch && float64(size) < enoughPerSecond*took.Seconds()
+	if !now.Before(p.limitEnds) {
+		p.limit = 0
+	}
 	switch {
-	case overwhelmed:
-		return pace{reduced: max(size/2, minAtOnce), growsFrom: now.Add(min(max(slowdownWait*took, minReduction), growAgainAfter))}
-	case p.reduced > 0 && now.Before(p.growsFrom):
-		return p
-	case p.reduced > 0:
-		return pace{}
-	case failed > len(tries)/triesPerFailure:
-		if p.size = size / 2; large {
-			p.limit, p.growsFrom = size/2, now.Add(growAgainAfter)
-		}
-	case slowed && p.slowed:
-		return pace{limit: size / 2, growsFrom: now.Add(min(slowdownWait*took, growAgainAfter))}
+	case large && failing:
+		p.size, p.limit, p.limitEnds = size/2, size/2, now.Add(longestLimit)
+	case overwhelmed || slowed && p.slowed:
+		wait := min(max(slowdownWait*took, shortestLimit), longestLimit)
+		return pace{limit: max(size/2, minAtOnce), limitEnds: now.Add(wait)}
 	case large && p.age >= maxBaselineAge && size != p.limit: // A size at its limit is tested by the next trial.
 		p.size, p.age = size/2, 0
-	case !slowed && mayGrow && len(tries) == size && took < slowBatch && float64(size) < enoughPerSecond*took.Seconds():
-		p.size, p.baseline, p.age = min(2*size, maxAtOnce), times, 0
+	case wantsMore && !failing && !slowed && size >= atOnce && 2*size <= p.ceiling():
+		p.size, p.baseline, p.age = 2*size, times, 0
 	default:
 		p.size = min(size, 2*len(tries))
 	}
-	if slowed || large && len(tries) == size {
+	if slowed || large && full {
 		p.slowed = slowed
 	}
 	p.age++

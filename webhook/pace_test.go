@@ -112,7 +112,7 @@ func TestAReceiverThatCannotTakeTheUsualBatchGetsSmallerOnes(t *testing.T) {
 			}
 			run(time.Hour, receiver)
 			require.Less(t, failed/sent, 0.06)
-			run(growAgainAfter+time.Minute, shedding(maxAtOnce))
+			run(longestLimit+time.Minute, shedding(maxAtOnce))
 			require.GreaterOrEqual(t, p.batchSize(), atOnce, "the receiver has recovered")
 		})
 	}

@@ -227,7 +227,7 @@ func TestOneJobSendsBatchesUntilItsTurnEnds(t *testing.T) {
 		INSERT INTO webhook_deliveries (event_id, endpoint_id, type)
 		SELECT gen_random_uuid(), $1, 'test' FROM generate_series(1, $2)`, id, 3*atOnce)
 	began := time.Now()
-	w.sender.paces.Store(id, pace{growsFrom: began.Add(time.Hour)})
+	w.sender.paces.Store(id, pace{limit: atOnce, limitEnds: began.Add(time.Hour)})
 	w.sender.cfg.Now = func() time.Time { return began.Add(time.Duration(len(r.all())/atOnce) * (turn / 2)) }
 
 	var snooze *river.JobSnoozeError
