@@ -8,10 +8,11 @@ crash: bin/dev ## Run the full crash matrix; required after a change to the purc
 SEED ?= 0
 DURATION ?= 3m
 RACE ?= -race
-chaos: c-compiler ## Inject random process and network faults (DURATION=, SEED=, CLASS=, CARRIER=, WORLD=1)
+LOAD ?= 1
+chaos: c-compiler ## Inject random process and network faults (DURATION=, SEED=, LOAD=, CLASS=, CARRIER=, WORLD=1)
 	@mkdir -p run/chaos
 	$(if $(RACE),CGO_ENABLED=1) go test $(RACE) ./test/e2e -run '^TestChaos$$' -count=1 -v -timeout 24h -artifacts -outputdir run/chaos \
-		-args -chaos.seed=$(SEED) -chaos.duration=$(DURATION) -chaos.class=$(CLASS) $(if $(WORLD),-chaos.world) -chaos.carrier=$(CARRIER)
+		-args -chaos.seed=$(SEED) -chaos.duration=$(DURATION) -chaos.load=$(LOAD) -chaos.class=$(CLASS) $(if $(WORLD),-chaos.world) -chaos.carrier=$(CARRIER)
 
 mutants: bin/dev ## Check that the tests catch each planted bug (MUTANTS=regexp; BY=test tries another test)
 	$(LESS_GC) $(WITH_POSTGRES) go test ./test/mutants -run '^TestEveryMutantIsFound$$' -count=1 -v -timeout 3h \

@@ -21,13 +21,11 @@ import (
 // The callers. Each has the other's keys in its mouth, and must never see the other's intents.
 var chaosCallers = []string{"fulfilment", "returns"}
 
-const (
-	// chaosClients submit at once, half of them for each caller.
-	chaosClients = 10
+// chaosClients returns the number of clients that submit at once, half of them for each caller.
+func chaosClients() int { return 10 * *chaosLoad }
 
-	// patience is how long a client waits for an answer: a frozen API must not hold it for ever.
-	patience = 4 * time.Second
-)
+// patience is how long a client waits for an answer: a frozen API must not hold it for ever.
+const patience = 4 * time.Second
 
 // witness is what all clients together have seen: the history for the checker, a file of it for
 // people, and what the laws need beyond.

@@ -183,8 +183,8 @@ func (c *chaos) repeatEverything(f *finding) {
 		group.Go(func() error {
 			one := &client{
 				world:   c.world,
-				witness: c.witness, number: chaosClients + 1 + i%8,
-				random: randomOf(c.seed, c.class, forClients+uint64(chaosClients+i)),
+				witness: c.witness, number: chaosClients() + 1 + i%8,
+				random: randomOf(c.seed, c.class, forClients+uint64(chaosClients()+i)),
 				apis:   c.apis, http: &http.Client{Transport: transport}, secrets: c.secrets, caller: s.caller,
 			}
 			if _, err := one.intentOf(s); err != nil {

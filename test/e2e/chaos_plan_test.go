@@ -114,15 +114,19 @@ func randomOf(seed uint64, class simserver.Mode, use uint64) *rand.Rand {
 	return rand.New(rand.NewPCG(seed, uint64(slices.Index(classes, class))<<32|use))
 }
 
+// faultInterval is the mean time between two steps of the plan.
+func faultInterval() time.Duration { return time.Duration(*chaosLoad) * deedEvery }
+
 // planOf lays down all that the nemesis does: the seed, the class, its share and the duration decide it.
 func planOf(seed uint64, class simserver.Mode, mine share, duration time.Duration) []stepOf {
 	random := randomOf(seed, class, forPlan)
 	var plan []stepOf
 	var toxics []toxic
 	var clocks []time.Duration
-	for at := deedEvery; at < duration; {
+	every := faultInterval()
+	for at := every; at < duration; {
 		for _, d := range mine.round(random) {
-			at += deedEvery/2 + time.Duration(random.Int64N(int64(deedEvery)))
+			at += every/2 + time.Duration(random.Int64N(int64(every)))
 			if at >= duration {
 				return plan
 			}

@@ -126,7 +126,7 @@ func (s share) roundTime() time.Duration {
 	for _, times := range s.cycle {
 		n += times
 	}
-	return time.Duration(n) * deedEvery
+	return time.Duration(n) * faultInterval()
 }
 
 // TestShares: whatever the seed, what the short runs of the three classes deal out among themselves is

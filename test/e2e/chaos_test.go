@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -30,6 +31,7 @@ var (
 	chaosDuration = flag.Duration("chaos.duration", 0, "how long the chaos lasts at least; it goes on, three times as long at most, until all that must happen has. 0 is a short run, in which the classes share what must happen")
 	chaosCarrier  = flag.String("chaos.carrier", "", "use this carrier's dialect for its class, such as ups")
 	chaosWorld    = flag.Bool("chaos.world", false, "play with carriers of the world, as they speak: Easyship (keyed), EasyPost (lookup), FedEx (blind)")
+	chaosLoad     = flag.Int("chaos.load", 1, "multiplies the number of clients and the time between faults, so that workers reach full speed between faults")
 	chaosClass    = flag.String("chaos.class", "", "run the chaos for one class of carrier only: keyed, lookup or blind")
 )
 
@@ -76,7 +78,7 @@ func (c *chaos) again() string {
 	if c.share.short {
 		return fmt.Sprintf("make chaos SEED=%d DURATION=0 CLASS=", c.seed)
 	}
-	return fmt.Sprintf("make chaos SEED=%d DURATION=%s CLASS=%s", c.seed, *chaosDuration, c.class)
+	return fmt.Sprintf("make chaos SEED=%d DURATION=%s CLASS=%s LOAD=%d", c.seed, *chaosDuration, c.class, *chaosLoad)
 }
 
 // chaos is one run: the cast, the links between them, and what they all saw.
@@ -187,14 +189,18 @@ func (c *chaos) cast() {
 		"WAYBILL_ADMIN_ADDR=127.0.0.1:0",
 		"CARRIER_SECRET=s3cret",
 	}
-	for i := range 2 {
+	// Only the second worker has enough free places, and enough of its lease left after a call, to let commits linger.
+	limits := [][]string{
+		{"WAYBILL_MAX_WORKERS=100", "WAYBILL_CARRIER_TIMEOUT=" + chaosTimeout.String()},
+		{"WAYBILL_CARRIER_TIMEOUT=" + (chaosLease - time.Second).String()},
+	}
+	for i := range limits {
 		c.apis = append(c.apis, newPlayer(c.dir, fmt.Sprintf("api-%d", i+1), "api",
 			append([]string{"DATABASE_URL=" + through(apiPostgres), "WAYBILL_API_ADDR=127.0.0.1:0"}, env...), "serve"))
 		c.workers = append(c.workers, newPlayer(c.dir, fmt.Sprintf("worker-%d", i+1), "worker",
-			append([]string{
-				"DATABASE_URL=" + through(workerPostgres), "WAYBILL_MAX_WORKERS=100", neverPause,
-				"WAYBILL_LEASE=" + chaosLease.String(), "WAYBILL_CARRIER_TIMEOUT=" + chaosTimeout.String(),
-			}, env...)))
+			slices.Concat(limits[i], env, []string{
+				"DATABASE_URL=" + through(workerPostgres), "WAYBILL_LEASE=" + chaosLease.String(), neverPause,
+			})))
 	}
 	keys := stack{t: c.t, db: c.db}
 	for _, caller := range chaosCallers {
@@ -249,7 +255,7 @@ func (c *chaos) perform() {
 	}
 	defer transport.CloseIdleConnections()
 	var clients sync.WaitGroup
-	for i := range chaosClients {
+	for i := range chaosClients() {
 		one := &client{
 			witness: c.witness,
 			world:   c.world,
