@@ -6,12 +6,12 @@
 package finance
 
 import (
-	"fmt"
 	"strings"
 	"time"
 	"unicode/utf8"
 
 	"waybill/carrier"
+	"waybill/internal/platform/errdetail"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/report"
@@ -66,11 +66,11 @@ func CheckWhy(why string) error {
 }
 
 func invalid(format string, args ...any) error {
-	return fmt.Errorf("%w: %s", store.ErrInvalid, fmt.Sprintf(format, args...))
+	return errdetail.Wrap(store.ErrInvalid, format, args...)
 }
 
 func conflict(format string, args ...any) error {
-	return fmt.Errorf("%w: %s", store.ErrConflict, fmt.Sprintf(format, args...))
+	return errdetail.Wrap(store.ErrConflict, format, args...)
 }
 
 func amount(cents int64, currency string) string {

@@ -94,7 +94,7 @@ func (p Payment) check(i store.Invoice, confirmed Confirmations) error {
 		doubt = early
 	}
 	if doubt != nil {
-		return fmt.Errorf("%w: %w", store.ErrConflict, doubt)
+		return conflict("%w", doubt)
 	}
 	return nil
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 
+	"waybill/internal/platform/errdetail"
 	"waybill/reconcile"
 	"waybill/reconcile/store"
 )
@@ -56,7 +57,7 @@ func planImport(im *PaymentImport, invoices invoiceIndex, stored []Payment) {
 		}
 		if taken[id] = append(taken[id], *row); err != nil {
 			needs := Confirmations{Overpay: errors.Is(err, ErrOverpayment), Early: errors.Is(err, ErrEarlyPayment)}
-			im.Problems = append(im.Problems, RowProblem{Row: row.No, Message: withoutPrefix(err), Needs: needs})
+			im.Problems = append(im.Problems, RowProblem{Row: row.No, Message: errdetail.Of(err), Needs: needs})
 		}
 	}
 	slices.SortStableFunc(im.Problems, func(a, b RowProblem) int { return cmp.Compare(a.Row, b.Row) })

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
+	"waybill/internal/platform/errdetail"
 	"waybill/reconcile"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/sheet"
-	"waybill/reconcile/store"
 )
 
 // paymentColumns are the columns of a payments file.
@@ -107,7 +107,7 @@ func (pr *paymentReader) row(r *sheet.Row) (row PaymentRow) {
 	text := func(c sheet.Col) string { return unescapeCell(r.Text(c)) }
 	reject := func(err error) {
 		if err != nil {
-			r.Complain(invoice.FieldUnreadable, "", withoutPrefix(err))
+			r.Complain(invoice.FieldUnreadable, "", errdetail.Of(err))
 		}
 	}
 	row.No, row.Exported = r.No, r.Text(pr.check) != ""
@@ -168,9 +168,4 @@ func (pr *paymentReader) invoiceKey(r *sheet.Row, exported bool) (reconcile.Invo
 		return key, err
 	}
 	return i.InvoiceKey, nil
-}
-
-// withoutPrefix returns an error's message without the general words that start it.
-func withoutPrefix(err error) string {
-	return strings.TrimPrefix(strings.TrimPrefix(err.Error(), store.ErrInvalid.Error()+": "), store.ErrConflict.Error()+": ")
 }

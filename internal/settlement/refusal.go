@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 
+	"waybill/internal/platform/errdetail"
 	"waybill/outbox"
 )
 
@@ -31,17 +31,11 @@ func explain(err error) (text string, known bool) {
 	case errors.Is(err, outbox.ErrLabelKnown):
 		return "This label belongs to another parcel or version, or has been discarded. Check which label was bought for this order.", true
 	case errors.Is(err, outbox.ErrOtherAccount):
-		return "This order was sent to a different account" + particulars(err, outbox.ErrOtherAccount) + ". Check the account and its number.", true
+		return "This order was sent to a different account: " + errdetail.Of(err) + ". Check the account and its number.", true
 	case errors.Is(err, outbox.ErrPieces):
-		return "The label needs one tracking number for each piece" + particulars(err, outbox.ErrPieces) + ".", true
+		return "The label needs one tracking number for each piece: " + errdetail.Of(err) + ".", true
 	}
 	return "The label is incomplete or cannot be stored. Settle this order on its own.", false
-}
-
-// particulars returns what the outbox has added after the text of a refusal, such as ": 4711".
-func particulars(err, refusal error) string {
-	_, added, _ := strings.Cut(err.Error(), refusal.Error())
-	return added
 }
 
 // refuse turns a refusal of the outbox into a [*RefusalError], and returns any other error unchanged.

@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/internal/operations/accountid"
+	"waybill/internal/platform/errdetail"
 	"waybill/outbox/internal/labelid"
 )
 
@@ -71,7 +72,7 @@ func changeCarrier(ctx context.Context, tx pgx.Tx, sale labelid.Sale, current st
 		SELECT json_array_elements(choices -> 'list') ->> 'carrier' FROM label_intents WHERE intent_id = $1`, sale.IntentID)
 	choices, err := pgx.CollectRows(rows, pgx.RowTo[string])
 	if err != nil || !slices.Contains(choices, sale.Carrier) {
-		return cmp.Or(err, fmt.Errorf("%w: %s", ErrOtherAccount, current))
+		return cmp.Or(err, errdetail.Wrap(ErrOtherAccount, "%s", current))
 	}
 	_, err = tx.Exec(ctx, `
 		UPDATE label_intents SET carrier = $2, called_account = $3 WHERE intent_id = $1`, sale.IntentID, sale.Carrier, sale.Account)
@@ -93,7 +94,7 @@ func checkAccount(ctx context.Context, tx pgx.Tx, sale *labelid.Sale) error {
 	case strings.TrimLeft(called, "0") == strings.TrimLeft(sale.Account, "0"):
 		sale.Account = called
 	case !others:
-		return fmt.Errorf("%w: %s", ErrOtherAccount, called)
+		return errdetail.Wrap(ErrOtherAccount, "%s", called)
 	}
 	return nil
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/google/uuid"
 
 	"waybill/carrier"
+	"waybill/internal/platform/errdetail"
 	"waybill/outbox/internal/machine"
 )
 
@@ -101,10 +102,10 @@ func checkPieces(l *carrier.Label, pieces int) error {
 		distinct[p.TrackingNo] = true
 	}
 	if len(distinct) != pieces || !machine.HasAllPieces(l, pieces) {
-		return fmt.Errorf("%w: give %d different numbers, including the first", ErrPieces, pieces)
+		return errdetail.Wrap(ErrPieces, "give %d different numbers, including the first", pieces)
 	}
 	if l.ID != l.TrackingNo && distinct[l.ID] {
-		return fmt.Errorf("%w: the label's id is the number of a later piece; give the shipment's main number first", ErrPieces)
+		return errdetail.Wrap(ErrPieces, "the label's id is the number of a later piece; give the shipment's main number first")
 	}
 	return nil
 }
