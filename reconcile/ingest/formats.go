@@ -56,7 +56,7 @@ func (o Options) dialects() ([]invoice.Dialect, error) {
 	format := cmp.Or(o.Format, auto)
 	switch {
 	case o.Map != nil && format != auto && format != neutral.Name:
-		return nil, errors.New("--columns: only the neutral format takes a column map")
+		return nil, errors.New("only the neutral format takes a column map")
 	case o.Map != nil:
 		return []invoice.Dialect{neutral.Mapped{Map: *o.Map}}, nil
 	case format == auto:
@@ -122,7 +122,7 @@ func (o Options) nearest(candidates []invoice.Dialect, heads [][]byte) error {
 		return best
 	}
 	if len(candidates) > 1 || best == nil {
-		best = invoice.Unreadable("the file is in no known format: describe its columns with --columns")
+		best = invoice.Unreadable("the file is in no known format: map its columns")
 		best.Unrecognised = true
 	}
 	return noTableError{best}

@@ -101,7 +101,7 @@ func TestAmbiguityNamesItsSetting(t *testing.T) {
 	t.Parallel()
 	content := header + "7,42,acme,03/04/2026,USD,1,freight,AC1,Ground,1.240,1.240\n"
 	var o Options
-	require.Contains(t, inspect(t, content, o)[0].Rejections[0].Advice, `"03/04/2026" is ambiguous: set --date-order`)
+	require.Contains(t, inspect(t, content, o)[0].Rejections[0].Advice, `"03/04/2026" is ambiguous: set the date order`)
 	o.DateOrder = sheet.DayFirst
 	require.Contains(t, inspect(t, content, o)[0].Rejections[0].Advice, "--decimal-mark")
 	o.DecimalMark = sheet.Comma

@@ -102,8 +102,7 @@ var kindNames = func() (names []string) {
 func (c columns) readKind(r *sheet.Row) invoice.Kind {
 	kind, ok := invoice.ParseKind(strings.ToLower(r.NeedText(c.mapping.translated(r, "kind", c.kind))))
 	if !ok {
-		r.Complain(invoice.FieldUnreadable, "kind", "kind must be one of "+strings.Join(kindNames, ", ")+
-			"; translate other values under values.kind in the column map")
+		r.Complain(invoice.FieldUnreadable, "kind", "this type of charge is new: say in the column map what it means")
 	}
 	return kind
 }

@@ -251,7 +251,7 @@ var guides = map[reconcile.Kind]guide{
 	},
 	reconcile.InvoiceOutsidePeriod: {
 		title:  "Invoice outside the period",
-		action: "It is dated after this report and is not counted. If day and month are swapped, read it again with --date-order.",
+		action: "It is dated after this report and is not counted. If day and month are swapped, withdraw its file, and import it again with the other date order.",
 	},
 	reconcile.TransactionChanged: {
 		title:  "Transaction amount changed",

@@ -25,7 +25,7 @@ type marks struct {
 var (
 	errBothMarks  = errors.New("most amounts in this file use the other mark for decimals: download the file again")
 	errEitherMark = errors.New("nothing in the file says whether the mark separates decimals or thousands: " +
-		"set --decimal-mark (decimal_mark) to point or comma")
+		"write the amount with two decimals, or set the decimal mark to point or comma")
 )
 
 func isNumberCell(s string) bool { return strings.Count(s, ".") == 1 && !strings.Contains(s, ",") }

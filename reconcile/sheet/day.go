@@ -129,7 +129,7 @@ func (o *dayOrder) decide(t *Table, delimiter byte) {
 	o.order = cmp.Or(either(o.monthFirst.unlikely, o.dayFirst.unlikely),
 		either(delimiter == ';' || o.usual == DayFirst, o.usual == MonthFirst))
 	if o.order != "" {
-		t.note("ambiguous dates were read %s; set --date-order (date_order) if that is wrong", o.order)
+		t.note("ambiguous dates were read %s; set the date order if that is wrong", o.order)
 	}
 }
 
@@ -161,5 +161,5 @@ func (o *dayOrder) day(cell string) (invoice.Date, string) {
 	case o.order == MonthFirst:
 		return r.monthFirst, ""
 	}
-	return 0, "is ambiguous: set --date-order (date_order) to day-first or month-first"
+	return 0, "is ambiguous: set the date order to day-first or month-first"
 }

@@ -123,7 +123,7 @@ func (h *Header) Need(name string, others ...string) Col {
 func (h *Header) Account(name string, others ...string) Col {
 	c := cmp.Or(h.Optional(name, others...), Constant(name, h.table.Account))
 	if !c.Present() {
-		h.missing = append(h.missing, name+" (or set --account)")
+		h.missing = append(h.missing, name+" (or set the account number)")
 		return c
 	}
 	c.isAccount = true

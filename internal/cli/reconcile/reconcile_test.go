@@ -356,6 +356,7 @@ func TestRunRefusesInputsWithNothingToJudge(t *testing.T) {
 		{"EmptyFile", func(b *bundle) []string { return []string{b.file("a.csv", "")} }, "empty"},
 		{"HeaderOnly", func(b *bundle) []string { return []string{b.invoiceFile("a.csv", "I", "0")} }, "no rows"},
 		{"UnknownFormat", func(b *bundle) []string { return []string{b.file("a.csv", "a;b;c\n")} }, "no known format"},
+		{"UnknownFormatNamesTheFlag", func(b *bundle) []string { return []string{b.file("a.csv", "a;b;c\n")} }, "--columns"},
 		{"Folder", func(b *bundle) []string {
 			require.NoError(b.t, os.Mkdir(filepath.Join(b.in, "deep.csv"), 0o700))
 			return []string{b.in}

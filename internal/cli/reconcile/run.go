@@ -35,7 +35,13 @@ func (c *runCommand) run(process *command.Process, k *kong.Context, x *exit) err
 		return err
 	}
 	run.Paths = func() ([]string, error) { return c.expand(process.Stderr) }
-	run.Request.Progress, run.Out, run.CheckFiles = report.NewProgress(process.Stderr), c.Out, c.requireRows
+	run.Request.Progress, run.Out = report.NewProgress(process.Stderr), c.Out
+	run.CheckFiles = func(files []store.File) error {
+		if slices.ContainsFunc(files, func(f store.File) bool { return f.Refused != nil || f.Rejected > 0 }) {
+			fmt.Fprintln(process.Stderr, "To read a file differently, use --date-order, --decimal-mark, --account or --columns.")
+		}
+		return c.requireRows(files)
+	}
 	if c.Settle {
 		run.Settler = func(keyTTL time.Duration) func(context.Context, outbox.Settlement) error {
 			return c.Database.settler(keyTTL, process.Stderr)

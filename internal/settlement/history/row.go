@@ -21,9 +21,6 @@ var (
 
 	// rounded is a long number of which a spreadsheet has kept only the first 15 digits.
 	rounded = regexp.MustCompile(`^\d{15}0{5,}$`)
-
-	// The table reader's advice names an option of invoice imports, which does not exist here.
-	advice = strings.NewReplacer("set --decimal-mark (decimal_mark) to point or comma", "write the amount with two decimals")
 )
 
 // reader collects the rows of a file. It is the table reader's sink, and stops it at the first rejected row.
@@ -82,7 +79,7 @@ func (r *reader) Line(invoice.Line) error {
 
 // Reject makes the file unreadable.
 func (r *reader) Reject(row invoice.Rejection) error {
-	return invoice.Unreadable("row %d: %s", row.Source.Row, advice.Replace(row.Advice))
+	return invoice.Unreadable("row %d: %s", row.Source.Row, row.Advice)
 }
 
 // Ignored does nothing, because most columns of a history are of no interest.

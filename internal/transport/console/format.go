@@ -37,7 +37,6 @@ func (c *Console) templateFuncs() template.FuncMap {
 		"overdue":   books.IsOverdue,
 		"fieldName": fieldName,
 		"omitted":   omitted,
-		"controls":  controls.Replace,
 		"tryResult": tryResult,
 		"service":   func(account, code string) string { return c.Carriers.ServiceName(account, code) },
 		"copyable":  func(name string, value any) copyable { return copyable{name, fmt.Sprint(value)} },

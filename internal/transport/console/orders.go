@@ -69,7 +69,11 @@ func (p *parcel) MetadataValues() (values map[string]string, err error) {
 // text, which may quote them.
 func (p *parcel) redact(user role) {
 	p.Metadata = ""
-	p.CarrierMessage, p.Waiting.CarrierMessage = plainMessage(p.CarrierMessage), plainMessage(p.Waiting.CarrierMessage)
+	p.CarrierMessage = plainMessage(p.CarrierCode, p.CarrierMessage)
+	p.Waiting.CarrierMessage = plainMessage(p.Waiting.CarrierCode, p.Waiting.CarrierMessage)
+	if p.Waiting.CarrierCode == "" { // A failed lookup has a technical error instead of a code.
+		p.Waiting.CarrierMessage = ""
+	}
 	s := &p.Shipment
 	if !user.has(support) {
 		s.ShipFrom, s.ShipTo, s.ReturnAddress, s.References, p.CarrierMessage = carrier.Address{}, carrier.Address{}, nil, [2]string{}, ""
@@ -82,8 +86,9 @@ func (p *parcel) redact(user role) {
 		s.Customs.TaxIDs, s.Customs.Signer, s.Customs.Explanation = nil, "", ""
 	}
 	for i, e := range p.Timeline {
-		p.Timeline[i].Words = plainMessage(e.Words)
-		if !user.has(support) || e.Actor != "" { // The reason for a settlement may quote an invoice.
+		p.Timeline[i].Words = plainMessage(e.CarrierCode, e.Words)
+		// The reason for a settlement may quote an invoice, and a failed lookup has a technical error.
+		if !user.has(support) || e.Actor != "" || e.Outcome == "failed" {
 			p.Timeline[i].Words = ""
 		}
 	}

@@ -60,7 +60,7 @@ func TestImportPayments(t *testing.T) {
 
 	require.Contains(t, v.get(upload("a,b\n1,2\n")).requireStatus(t, http.StatusBadRequest).text(), "the header lacks invoice_no")
 	preview := upload(file + "N99,1,2026-01-01,x\nN1,0.10,01/02/2026,y\n")
-	page := v.sees(preview, "2 rows to correct", `Row 54 invoice "N99" not found`, "Row 55", "in the Dates menu")
+	page := v.sees(preview, "2 rows to correct", `Row 54 invoice "N99" not found`, "Row 55", "set the date order", "Date order")
 	require.NotContains(t, page.text(), "Import as shown")
 	v.post(preview).requireStatus(t, http.StatusBadRequest)
 

@@ -37,7 +37,7 @@ var endReasons = map[string]string{
 // endReason adds the carrier's own words. It is empty unless the order ended without a label.
 func endReason(p records.Parcel) string {
 	reason := endReasons[p.End]
-	if said := cmp.Or(plainMessage(p.CarrierMessage), p.CarrierCode); reason != "" && said != "" && said != p.End {
+	if said := cmp.Or(plainMessage(p.CarrierCode, p.CarrierMessage), p.CarrierCode); reason != "" && said != "" && said != p.End {
 		return reason + " " + said
 	}
 	return cmp.Or(reason, withdrawals[p.End])

@@ -218,7 +218,7 @@ func TestChartEdgesFollowTheClock(t *testing.T) {
 func TestAdviceNamesTheFormsControls(t *testing.T) {
 	t.Parallel()
 	v := setup(t, Settings{}).signIn(caller.AllScopes()...)
-	page := v.sees(v.uploadFile("a.csv", invoiceHeader+"A1,03/04/2026,sim,SIM-1,USD,1,invoice_level,,,,Fee,1.00,1.00\n"), "in the Dates menu")
+	page := v.sees(v.uploadFile("a.csv", invoiceHeader+"A1,03/04/2026,sim,SIM-1,USD,1,invoice_level,,,,Fee,1.00,1.00\n"), "set the date order", "Date order")
 	require.NotContains(t, page.text(), "--")
 	require.NotContains(t, v.sees(v.uploadFile("b.csv", "not,an\ninvoice,file\n"), "Choose Map columns").text(), "--")
 	require.NotContains(t, v.get(v.uploadFile("c.csv", "x")+"?format=x").requireStatus(t, http.StatusBadRequest).text(), "--")
@@ -245,15 +245,20 @@ func TestSupportSeesPlainWords(t *testing.T) {
 	desk, supervisor, path := f.signIn(caller.Support), f.signIn(caller.Operator), "/orders/"+f.doubtful("1", "")
 	f.exec(`UPDATE label_intents SET normalized = '/ship_to/phone /ship_from/postal_code /return_address/street2 /customs/items/0/hs_code'`)
 	desk.sees(path, "Recipient's phone Sender's postal code Return address street line 2 Customs item 1 hs code")
-	for message, network := range map[string]bool{
-		"sent, but no response: read tcp 127.0.0.1:1->127.0.0.1:2: read: connection reset by peer": true,
-		"not sent: dial tcp 127.0.0.1:1: connect: connection refused":                              true,
-		"looking up the label: context deadline exceeded":                                          true,
-		"The address was not found: 1 Connection Road":                                             false,
+	for _, call := range []struct {
+		kind, outcome, code, message string
+		technical                    bool
+	}{
+		{"buy", "unknown", "no_answer", "sent, but no response: read tcp 127.0.0.1:1->127.0.0.1:2: read: connection reset by peer", true},
+		{"buy", "not_bought", "not_sent", "not sent: dial tcp 127.0.0.1:1: connect: connection refused", true},
+		{"buy", "unknown", "address", "The address was not found: 1 Connection Road", false},
+		{"buy", "unknown", "http_500", "The rating service timed out: context deadline exceeded", false},
+		{"find", "failed", "", "looking up the label: context deadline exceeded", true},
 	} {
-		f.exec(`INSERT INTO carrier_calls (intent_id, kind, outcome, reason, carrier_message) SELECT intent_id, 'buy', 'unknown', '', $1 FROM label_intents`, message)
-		supervisor.sees(path, message)
-		require.Equal(t, !network, strings.Contains(desk.sees(path).text(), message), message)
+		f.exec(`INSERT INTO carrier_calls (intent_id, kind, outcome, reason, carrier_code, carrier_message)
+			SELECT intent_id, $1, $2, '', $3, $4 FROM label_intents`, call.kind, call.outcome, call.code, call.message)
+		supervisor.sees(path, call.message)
+		require.Equal(t, !call.technical, strings.Contains(desk.sees(path).text(), call.message), call.message)
 	}
-	desk.sees(path, "The connection to the carrier failed")
+	desk.sees(path, "The connection to the carrier failed", "could not be sent")
 }

@@ -85,7 +85,7 @@ func (c *Console) ingestion(r *request) (store.Ingestion, error) {
 		return store.Ingestion{}, err
 	}
 	if err := options.Validate(); err != nil {
-		return store.Ingestion{}, invalid("%s.", capitalize(controls.Replace(err.Error())))
+		return store.Ingestion{}, invalid("%s.", capitalize(err.Error()))
 	}
 	return store.Ingestion{Name: name, Content: io.NewSectionReader(file, 0, maxUpload), Options: options, Received: r.today()}, nil
 }
@@ -156,7 +156,7 @@ func importResult(f store.File) string {
 		result += " " + count(f.Foreign, "row") + " not imported, because of their account. To import them, upload the file again and set Account to Detect."
 	}
 	if f.Refused != nil {
-		result += " " + capitalize(controls.Replace(f.Refused.Advice)) + "."
+		result += " " + capitalize(f.Refused.Advice) + "."
 	}
 	if f.Layout != nil && f.Layout.Chosen && len(f.IDs) > 0 {
 		result += " The column map was saved for files with the same headings."

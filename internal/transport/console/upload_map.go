@@ -22,7 +22,7 @@ import (
 const maxMapParameter = 7500
 
 // recall returns the source of an upload's column maps: the map in the URL for its headings, and otherwise the
-// remembered ones. A choice in the preview's Dates or Decimal mark menu becomes part of the map.
+// remembered ones. A choice in the preview's Date order or Decimal mark menu becomes part of the map.
 func (c *Console) recall(r *request) (ingest.Recall, error) {
 	var chosen ingest.Layout
 	if text := r.field("map"); text != "" {

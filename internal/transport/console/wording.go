@@ -1,7 +1,7 @@
 package console
 
 import (
-	"regexp"
+	"cmp"
 	"strings"
 
 	"waybill/internal/finance/ledger"
@@ -143,39 +143,14 @@ var changeTitles = map[string]string{
 // fieldNames renames the parts of a JSON pointer, and separates them with spaces.
 var fieldNames = strings.NewReplacer("/ship_to/", "recipient's ", "/ship_from/", "sender's ", "street", "street_line_", "items/", "item ", "references/", "reference ", "/", " ")
 
-// networkError matches Go's texts for a failed call. Failed lookups have no code that would identify them.
-var networkError = regexp.MustCompile(`^sent, but no response: |\b(dial|read|write|proxyconnect) tcp|\b(tls|net/http): |` +
-	`context (deadline exceeded|canceled)|connection lost, or not an HTTP response`)
-
-// plainMessage replaces a network error, whose details only an operator can use. It keeps the carrier's own messages.
-func plainMessage(message string) string {
-	if networkError.MatchString(message) {
-		return "The connection to the carrier failed or timed out."
-	}
-	return message
+// failedCalls explains the codes of a call without a response. Its message is a network error, which only an operator can use.
+var failedCalls = map[string]string{
+	"not_sent":  "The request could not be sent to the carrier.",
+	"no_answer": "The connection to the carrier failed or timed out.",
 }
 
-// controls turns advice about a command's flags into advice about the upload form.
-var controls = strings.NewReplacer(
-	"set --date-order (date_order) to day-first or month-first", "choose Day first or Month first in the Dates menu of the upload preview",
-	"set --date-order (date_order)", "change the Dates menu of the upload preview",
-	"read it again with --date-order", "withdraw its file, upload it again and use the Dates menu",
-	"set --decimal-mark (decimal_mark) to point or comma", "choose Point or Comma in the Decimal mark menu of the upload preview",
-	"set --account", "fill in Account number in the upload preview",
-	"describe its columns with --columns (see docs/finance/invoice-formats.md)", "upload it and choose Map columns",
-	"describe its columns with --columns", "upload it and choose Map columns",
-	unknownKind(), "this type of charge is new. In the file's upload preview, choose Change columns and say what it means",
-	"--format:", "the format",
-)
-
-// unknownKind returns the reader's complaint about a type of charge, which lists names that the console never shows.
-func unknownKind() string {
-	var names []string
-	for _, kind := range invoice.Kinds() {
-		names = append(names, string(kind))
-	}
-	return "kind must be one of " + strings.Join(names, ", ") + "; translate other values under values.kind in the column map"
-}
+// plainMessage returns the carrier's own message, or says why there is none.
+func plainMessage(code, message string) string { return cmp.Or(failedCalls[code], message) }
 
 // reasons explains the outbox's reason codes.
 var reasons = map[string]string{ //nolint:gosec // G101: bad_credentials is a reason code.
