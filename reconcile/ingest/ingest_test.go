@@ -103,7 +103,7 @@ func TestAmbiguityNamesItsSetting(t *testing.T) {
 	var o Options
 	require.Contains(t, inspect(t, content, o)[0].Rejections[0].Advice, `"03/04/2026" is ambiguous: set the date order`)
 	o.DateOrder = sheet.DayFirst
-	require.Contains(t, inspect(t, content, o)[0].Rejections[0].Advice, "--decimal-mark")
+	require.Contains(t, inspect(t, content, o)[0].Rejections[0].Advice, "set the decimal mark")
 	o.DecimalMark = sheet.Comma
 	line := inspect(t, content, o)[0].Sample[0]
 	require.Equal(t, "2026-04-03 1240.00", line.InvoiceDate.String()+" "+line.Amount.Decimal())

@@ -7,7 +7,11 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"waybill/test"
 )
+
+func TestMain(m *testing.M) { test.Main(m) }
 
 func TestDetailDoesNotDependOnTheText(t *testing.T) {
 	t.Parallel()

@@ -71,9 +71,6 @@ func (p *parcel) redact(user role) {
 	p.Metadata = ""
 	p.CarrierMessage = plainMessage(p.CarrierCode, p.CarrierMessage)
 	p.Waiting.CarrierMessage = plainMessage(p.Waiting.CarrierCode, p.Waiting.CarrierMessage)
-	if p.Waiting.CarrierCode == "" { // A failed lookup has a technical error instead of a code.
-		p.Waiting.CarrierMessage = ""
-	}
 	s := &p.Shipment
 	if !user.has(support) {
 		s.ShipFrom, s.ShipTo, s.ReturnAddress, s.References, p.CarrierMessage = carrier.Address{}, carrier.Address{}, nil, [2]string{}, ""

@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"waybill/internal/finance/ledger"
-	"waybill/reconcile/invoice"
 )
 
 // tones gives the colour of a state's badge. Other states are grey.
