@@ -1,7 +1,63 @@
 -- The schema that the migrations create, for reading only. Regenerate it with `make db/schema`.
+-- The line above each object names the package that owns it, and says what it is for. Edit those lines here.
 
 -- Tables, indexes and triggers
 
+-- migrations: The migrations that have been applied, with their checksums.
+CREATE TABLE public.schema_migrations (
+    version integer NOT NULL,
+    name text NOT NULL,
+    sha256 text NOT NULL,
+    applied_at timestamp with time zone DEFAULT now() NOT NULL
+);
+
+-- internal/operations/accountid: Every name that a carrier account has had, with the id under which all other tables store it.
+CREATE TABLE public.account_names (
+    carrier text NOT NULL,
+    name text NOT NULL,
+    kind text NOT NULL,
+    fingerprint text NOT NULL,
+    settings text NOT NULL,
+    named_at timestamp with time zone DEFAULT clock_timestamp() NOT NULL,
+    latest boolean NOT NULL
+);
+
+-- internal/operations/archive: What duplicate detection and invoice matching need of an archived order and its label.
+CREATE TABLE public.archived_orders (
+    created_at timestamp with time zone NOT NULL,
+    order_id bigint,
+    bought_at timestamp with time zone,
+    voided_at timestamp with time zone,
+    void_scanned_at timestamp with time zone,
+    cost_cents bigint,
+    intent_id uuid NOT NULL,
+    label_id uuid,
+    file_id integer NOT NULL,
+    parcel_no integer NOT NULL,
+    label_version integer NOT NULL,
+    row_no smallint NOT NULL,
+    lost_no smallint NOT NULL,
+    pieces smallint NOT NULL,
+    label_pieces smallint,
+    test_mode boolean,
+    billed_on_use boolean,
+    caller_id text NOT NULL COLLATE pg_catalog."C",
+    idem_key text NOT NULL COLLATE pg_catalog."C",
+    shop text NOT NULL,
+    order_text text COLLATE pg_catalog."C",
+    reference text NOT NULL,
+    end_reason text,
+    carrier text,
+    account text,
+    tracking_no text,
+    carrier_label_id text,
+    currency text,
+    discarded text,
+    other_payer boolean,
+    nothing_to_refund boolean
+);
+
+-- outbox/internal/intent: Each accepted order, with its state and its count of open calls.
 CREATE TABLE public.label_intents (
     intent_id uuid NOT NULL,
     caller_id text NOT NULL COLLATE pg_catalog."C",
@@ -76,57 +132,7 @@ CREATE TABLE public.label_intents (
 )
 WITH (fillfactor='50');
 
-CREATE TABLE public.schema_migrations (
-    version integer NOT NULL,
-    name text NOT NULL,
-    sha256 text NOT NULL,
-    applied_at timestamp with time zone DEFAULT now() NOT NULL
-);
-
-CREATE TABLE public.account_names (
-    carrier text NOT NULL,
-    name text NOT NULL,
-    kind text NOT NULL,
-    fingerprint text NOT NULL,
-    settings text NOT NULL,
-    named_at timestamp with time zone DEFAULT clock_timestamp() NOT NULL,
-    latest boolean NOT NULL
-);
-
-CREATE TABLE public.archived_orders (
-    created_at timestamp with time zone NOT NULL,
-    order_id bigint,
-    bought_at timestamp with time zone,
-    voided_at timestamp with time zone,
-    void_scanned_at timestamp with time zone,
-    cost_cents bigint,
-    intent_id uuid NOT NULL,
-    label_id uuid,
-    file_id integer NOT NULL,
-    parcel_no integer NOT NULL,
-    label_version integer NOT NULL,
-    row_no smallint NOT NULL,
-    lost_no smallint NOT NULL,
-    pieces smallint NOT NULL,
-    label_pieces smallint,
-    test_mode boolean,
-    billed_on_use boolean,
-    caller_id text NOT NULL COLLATE pg_catalog."C",
-    idem_key text NOT NULL COLLATE pg_catalog."C",
-    shop text NOT NULL,
-    order_text text COLLATE pg_catalog."C",
-    reference text NOT NULL,
-    end_reason text,
-    carrier text,
-    account text,
-    tracking_no text,
-    carrier_label_id text,
-    currency text,
-    discarded text,
-    other_payer boolean,
-    nothing_to_refund boolean
-);
-
+-- outbox/internal/tracking: What tracking has shown about a label.
 CREATE TABLE public.label_tracking (
     label_id uuid NOT NULL,
     carrier text NOT NULL,
@@ -155,6 +161,7 @@ CREATE TABLE public.label_tracking (
     CONSTRAINT label_tracking_unused CHECK (((NOT unused) OR ((state = 'not_scanned'::text) AND (refund_by IS NOT NULL))))
 );
 
+-- outbox/internal/intent: Each label that was bought, with its price, its hold and the state of its void.
 CREATE TABLE public.labels (
     label_id uuid NOT NULL,
     intent_id uuid NOT NULL,
@@ -217,6 +224,7 @@ CREATE TABLE public.labels (
     CONSTRAINT labels_voided CHECK (((void_state = 'voided'::text) = (voided_at IS NOT NULL)))
 );
 
+-- internal/operations/archive: The rows of manifest_labels for archived labels, packed into arrays.
 CREATE TABLE public.archived_manifest_labels (
     manifest_id uuid NOT NULL,
     caller_id text NOT NULL COLLATE pg_catalog."C",
@@ -227,6 +235,7 @@ CREATE TABLE public.archived_manifest_labels (
 
 ALTER TABLE ONLY public.archived_manifest_labels REPLICA IDENTITY FULL;
 
+-- outbox/internal/manifest: The labels that are on a manifest, and those that were left off it.
 CREATE TABLE public.manifest_labels (
     manifest_id uuid NOT NULL,
     caller_id text NOT NULL COLLATE pg_catalog."C",
@@ -237,6 +246,7 @@ CREATE TABLE public.manifest_labels (
     CONSTRAINT manifest_labels_batched CHECK (((left_off IS NOT NULL) OR (batch_id IS NOT NULL)))
 );
 
+-- reconcile/store: The allocations of credits to charges that an evaluation cannot derive, and their reversals.
 CREATE TABLE public.allocations (
     allocation_id bigint NOT NULL,
     carrier text NOT NULL,
@@ -268,6 +278,7 @@ ALTER TABLE public.allocations ALTER COLUMN allocation_id ADD GENERATED ALWAYS A
     CACHE 1
 );
 
+-- caller: Each caller's API keys, as hashes with their scopes.
 CREATE TABLE public.api_keys (
     key_id text NOT NULL,
     caller_id text NOT NULL,
@@ -282,6 +293,7 @@ CREATE TABLE public.api_keys (
     CONSTRAINT api_keys_secret_hash_check CHECK ((length(secret_hash) = 32))
 );
 
+-- reconcile/evaluate: How much of each finding each credit has settled, as last evaluated.
 CREATE TABLE public.applied_credits (
     carrier text NOT NULL,
     key text NOT NULL COLLATE pg_catalog."C",
@@ -296,6 +308,7 @@ CREATE TABLE public.applied_credits (
 
 ALTER TABLE ONLY public.applied_credits REPLICA IDENTITY FULL;
 
+-- internal/operations/archive: The archive's files, each of which commits with the deletion of its rows from Postgres.
 CREATE TABLE public.archive_files (
     file_id integer NOT NULL,
     dataset text NOT NULL,
@@ -322,6 +335,7 @@ ALTER TABLE public.archive_files ALTER COLUMN file_id ADD GENERATED ALWAYS AS ID
     CACHE 1
 );
 
+-- internal/operations/archive: One row that says where the archive is, so that its readers need no setting.
 CREATE TABLE public.archive_state (
     singleton boolean DEFAULT true NOT NULL,
     location text NOT NULL,
@@ -329,11 +343,13 @@ CREATE TABLE public.archive_state (
     CONSTRAINT archive_state_singleton_check CHECK (singleton)
 );
 
+-- internal/operations/archive: The accounts that sold archived labels.
 CREATE TABLE public.archived_accounts (
     carrier text NOT NULL,
     account text NOT NULL
 );
 
+-- internal/operations/archive: The archive files that have invoice lines for a tracking number, by its hash.
 CREATE TABLE public.archived_charges (
     key_hash bigint NOT NULL,
     file_id integer NOT NULL
@@ -341,6 +357,7 @@ CREATE TABLE public.archived_charges (
 
 ALTER TABLE ONLY public.archived_charges REPLICA IDENTITY FULL;
 
+-- internal/operations/audit: The append-only record of who changed what, and why.
 CREATE TABLE public.audit_log (
     entry_id bigint NOT NULL,
     recorded_at timestamp with time zone DEFAULT now() NOT NULL,
@@ -359,12 +376,14 @@ ALTER TABLE public.audit_log ALTER COLUMN entry_id ADD GENERATED ALWAYS AS IDENT
     CACHE 1
 );
 
+-- caller: The applications that may call the API.
 CREATE TABLE public.callers (
     caller_id text NOT NULL,
     created_at timestamp with time zone DEFAULT now() NOT NULL,
     CONSTRAINT callers_caller_id_check CHECK ((caller_id ~ '^[a-z0-9_-]{1,64}$'::text))
 );
 
+-- outbox/internal/accountstate: Whether an account is paused, throttled, out of funds or refused by its carrier.
 CREATE TABLE public.carrier_accounts (
     carrier text NOT NULL,
     fault text,
@@ -384,6 +403,7 @@ CREATE TABLE public.carrier_accounts (
     CONSTRAINT carrier_accounts_fault_check CHECK ((fault = ANY (ARRAY['out_of_funds'::text, 'bad_credentials'::text])))
 );
 
+-- outbox/internal/intent: An order's timeline, with each call that did not sell a label at once and each decision.
 CREATE TABLE public.carrier_calls (
     call_id bigint NOT NULL,
     intent_id uuid NOT NULL,
@@ -413,16 +433,19 @@ ALTER TABLE public.carrier_calls ALTER COLUMN call_id ADD GENERATED ALWAYS AS ID
     CACHE 1
 );
 
+-- outbox/internal/dispatch: The schedule of a rate-limited account's requests, which a crash only resets.
 CREATE UNLOGGED TABLE public.carrier_request_slots (
     carrier text NOT NULL,
     last_at timestamp with time zone NOT NULL
 );
 
+-- internal/operations/lineage: One row that survives only a clean restart, so that a crash or a copy can be detected.
 CREATE UNLOGGED TABLE public.clean_start (
     singleton boolean DEFAULT true NOT NULL,
     CONSTRAINT clean_start_singleton_check CHECK (singleton)
 );
 
+-- internal/finance: Each close of a month.
 CREATE TABLE public.month_closes (
     month date NOT NULL,
     actor text NOT NULL,
@@ -435,6 +458,7 @@ CREATE TABLE public.month_closes (
     CONSTRAINT closed_months_month_check CHECK ((EXTRACT(day FROM month) = (1)::numeric))
 );
 
+-- internal/finance: Each reopening of a closed month.
 CREATE TABLE public.month_reopenings (
     month date NOT NULL,
     revision integer NOT NULL,
@@ -445,12 +469,14 @@ CREATE TABLE public.month_reopenings (
     CONSTRAINT month_reopenings_why_check CHECK ((why <> ''::text))
 );
 
+-- internal/operations/fleet: Each connector's last valid declaration, so that orders are accepted while it is down.
 CREATE TABLE public.connector_declarations (
     fingerprint text NOT NULL,
     declaration bytea NOT NULL,
     changed_at timestamp with time zone DEFAULT now() NOT NULL
 );
 
+-- internal/transport/console/session: The sign-ins to the console.
 CREATE TABLE public.console_sessions (
     token_hash bytea NOT NULL,
     actor text NOT NULL,
@@ -460,11 +486,13 @@ CREATE TABLE public.console_sessions (
     expires_at timestamp with time zone NOT NULL
 );
 
+-- internal/transport/console/session: The forms that have been submitted, so that a double click acts once.
 CREATE TABLE public.console_submissions (
     token_hash bytea NOT NULL,
     form_hash bytea NOT NULL
 );
 
+-- internal/transport/console/session: An invoice between its preview and its import, kept out of the WAL because it may contain addresses.
 CREATE UNLOGGED TABLE public.console_uploads (
     token_hash bytea NOT NULL,
     upload_id uuid DEFAULT gen_random_uuid() NOT NULL,
@@ -473,6 +501,7 @@ CREATE UNLOGGED TABLE public.console_uploads (
     expires_at timestamp with time zone DEFAULT (now() + '01:00:00'::interval) NOT NULL
 );
 
+-- internal/operations/lineage: One row with the server on which workers last saw this database, and whether commits have been lost.
 CREATE TABLE public.database_lineage (
     singleton boolean DEFAULT true NOT NULL,
     identity text DEFAULT ''::text NOT NULL,
@@ -486,6 +515,7 @@ CREATE TABLE public.database_lineage (
     CONSTRAINT database_lineage_singleton_check CHECK (singleton)
 );
 
+-- outbox/internal/dispatch: Each account's circuit breaker and concurrency limit, whose row lock serialises its decisions.
 CREATE TABLE public.dispatch_accounts (
     carrier text NOT NULL,
     memory jsonb DEFAULT '{}'::jsonb NOT NULL,
@@ -495,6 +525,7 @@ CREATE TABLE public.dispatch_accounts (
 )
 WITH (fillfactor='20', autovacuum_vacuum_scale_factor='0', autovacuum_vacuum_threshold='1000');
 
+-- outbox/internal/dispatch: The work that may use an account now.
 CREATE TABLE public.dispatch_permits (
     kind text NOT NULL,
     work_id uuid NOT NULL,
@@ -506,6 +537,7 @@ CREATE TABLE public.dispatch_permits (
 )
 WITH (fillfactor='50', autovacuum_vacuum_scale_factor='0', autovacuum_vacuum_threshold='1000');
 
+-- outbox/internal/dispatch: The parked work, which has no River job until its account has room.
 CREATE TABLE public.dispatch_tickets (
     kind text NOT NULL,
     work_id uuid NOT NULL,
@@ -524,6 +556,7 @@ CREATE TABLE public.dispatch_tickets (
 )
 WITH (autovacuum_vacuum_scale_factor='0.02', autovacuum_vacuum_threshold='1000');
 
+-- reconcile/store: The invoice lines that the rules approve but a person disputes.
 CREATE TABLE public.disputed_charges (
     finding_id text NOT NULL,
     carrier text NOT NULL,
@@ -537,6 +570,7 @@ CREATE TABLE public.disputed_charges (
     CONSTRAINT disputed_charges_cents_check CHECK ((cents > 0))
 );
 
+-- internal/operations/storage: The objects that are still to be deleted from a document store.
 CREATE TABLE public.document_deletions (
     object_key text NOT NULL COLLATE pg_catalog."C",
     store_id integer,
@@ -546,6 +580,7 @@ CREATE TABLE public.document_deletions (
     kept_for uuid
 );
 
+-- internal/operations/storage: Each object storage location, with this database's proof that it owns the location.
 CREATE TABLE public.document_stores (
     store_id integer NOT NULL,
     location text NOT NULL,
@@ -576,6 +611,7 @@ ALTER TABLE public.document_stores ALTER COLUMN store_id ADD GENERATED ALWAYS AS
     CACHE 1
 );
 
+-- internal/operations/fleet: The running APIs and workers, with their release and configuration.
 CREATE TABLE public.processes (
     process_id uuid NOT NULL,
     program text NOT NULL,
@@ -591,14 +627,17 @@ CREATE TABLE public.processes (
 )
 WITH (fillfactor='20');
 
+-- outbox/internal/maintenance: The erased orders that were returns, which their request no longer says.
 CREATE TABLE public.erased_returns (
     intent_id uuid NOT NULL
 );
 
+-- outbox/internal/maintenance: The orders that are due for erasure.
 CREATE TABLE public.erasure_queue (
     intent_id uuid NOT NULL
 );
 
+-- reconcile/store: The append-only history of each finding's state, with who changed it and why.
 CREATE TABLE public.finding_changes (
     change_id bigint NOT NULL,
     finding_id text NOT NULL,
@@ -620,6 +659,7 @@ ALTER TABLE public.finding_changes ALTER COLUMN change_id ADD GENERATED ALWAYS A
     CACHE 1
 );
 
+-- reconcile/evaluate: Each difference between invoices and labels, with its state.
 CREATE TABLE public.findings (
     finding_id text NOT NULL,
     carrier text NOT NULL,
@@ -680,12 +720,14 @@ CREATE TABLE public.findings (
     CONSTRAINT findings_state_check CHECK ((state = ANY (ARRAY['new'::text, 'open'::text, 'acknowledged'::text, 'disputed'::text, 'credited'::text, 'cleared'::text])))
 );
 
+-- outbox/internal/recovery: Each caller's latest order whose stated time of first sending proved wrong.
 CREATE TABLE public.first_sent_conflicts (
     caller_id text NOT NULL,
     intent_id uuid NOT NULL,
     seen_at timestamp with time zone NOT NULL
 );
 
+-- outbox/internal/intent: Each order's key, which holds the lease until the order ends and then the saved response.
 CREATE TABLE public.idempotency_keys (
     caller_id text NOT NULL COLLATE pg_catalog."C",
     idem_key text NOT NULL COLLATE pg_catalog."C",
@@ -705,16 +747,19 @@ CREATE TABLE public.idempotency_keys (
 )
 WITH (fillfactor='90');
 
+-- outbox/internal/recovery: When the caller says that it first sent an order.
 CREATE TABLE public.intent_first_sent (
     intent_id uuid NOT NULL,
     first_sent_at timestamp with time zone NOT NULL
 );
 
+-- outbox/internal/accept: The caller's own keys and values for an order.
 CREATE TABLE public.intent_metadata (
     intent_id uuid NOT NULL,
     metadata json NOT NULL
 );
 
+-- outbox/internal/search: The latest search for an order's lost label.
 CREATE TABLE public.intent_searches (
     intent_id uuid NOT NULL,
     carrier text NOT NULL,
@@ -725,6 +770,7 @@ CREATE TABLE public.intent_searches (
     lost_label_id uuid
 );
 
+-- reconcile/store: Which of several conflicting versions of an invoice a person has accepted.
 CREATE TABLE public.invoice_contents (
     carrier text NOT NULL,
     account text NOT NULL,
@@ -735,6 +781,7 @@ CREATE TABLE public.invoice_contents (
     decided_at timestamp with time zone DEFAULT now() NOT NULL
 );
 
+-- reconcile/evaluate: The credits that belong to no label, as last evaluated.
 CREATE TABLE public.invoice_credits (
     carrier text NOT NULL,
     key text NOT NULL COLLATE pg_catalog."C",
@@ -752,12 +799,14 @@ CREATE TABLE public.invoice_credits (
 
 ALTER TABLE ONLY public.invoice_credits REPLICA IDENTITY FULL;
 
+-- reconcile/store: The files that the nightly run need not download again.
 CREATE TABLE public.invoice_downloads (
     source text NOT NULL,
     name text NOT NULL,
     version text NOT NULL
 );
 
+-- reconcile/store: Each reading of an invoice file, identified by its content rather than its name.
 CREATE TABLE public.invoice_files (
     file_id bigint NOT NULL,
     carrier text NOT NULL,
@@ -783,6 +832,7 @@ ALTER TABLE public.invoice_files ALTER COLUMN file_id ADD GENERATED ALWAYS AS ID
     CACHE 1
 );
 
+-- reconcile/store: The charges and credits of each stored invoice.
 CREATE TABLE public.invoice_lines (
     invoice_id bigint NOT NULL,
     file_id bigint NOT NULL,
@@ -803,6 +853,7 @@ CREATE TABLE public.invoice_lines (
 
 ALTER TABLE ONLY public.invoice_lines REPLICA IDENTITY FULL;
 
+-- internal/finance: The payments of invoices, and their reversals.
 CREATE TABLE public.invoice_payments (
     payment_id bigint NOT NULL,
     carrier text NOT NULL,
@@ -832,6 +883,7 @@ ALTER TABLE public.invoice_payments ALTER COLUMN payment_id ADD GENERATED ALWAYS
     CACHE 1
 );
 
+-- reconcile/store: The rows and files that could not be read, with the reason.
 CREATE TABLE public.invoice_rejections (
     file_id bigint NOT NULL,
     row_no integer NOT NULL,
@@ -843,6 +895,7 @@ CREATE TABLE public.invoice_rejections (
 
 ALTER TABLE ONLY public.invoice_rejections REPLICA IDENTITY FULL;
 
+-- reconcile/evaluate: Each invoice as the latest evaluation counted it.
 CREATE TABLE public.invoice_totals (
     invoice_id bigint NOT NULL,
     carrier text NOT NULL,
@@ -862,6 +915,7 @@ CREATE TABLE public.invoice_totals (
     recorded_cents bigint
 );
 
+-- reconcile/store: Each withdrawal or restoration of a file, of which the latest decides whether it counts.
 CREATE TABLE public.invoice_withdrawals (
     withdrawal_id bigint NOT NULL,
     sha256 text NOT NULL,
@@ -882,6 +936,7 @@ ALTER TABLE public.invoice_withdrawals ALTER COLUMN withdrawal_id ADD GENERATED 
     CACHE 1
 );
 
+-- reconcile/store: Each copy of an invoice that a file contains, by currency.
 CREATE TABLE public.invoices (
     invoice_id bigint NOT NULL,
     carrier text NOT NULL,
@@ -918,6 +973,7 @@ ALTER TABLE public.invoices ALTER COLUMN invoice_id ADD GENERATED ALWAYS AS IDEN
     CACHE 1
 );
 
+-- internal/finance: The journal of each close.
 CREATE TABLE public.month_entries (
     month date NOT NULL,
     entry_no integer NOT NULL,
@@ -936,6 +992,7 @@ CREATE TABLE public.month_entries (
     CONSTRAINT journal_entries_cents_check CHECK ((cents <> 0))
 );
 
+-- outbox/internal/fetch: The documents of a label that Waybill has not accepted, until its order ends.
 CREATE TABLE public.kept_documents (
     intent_id uuid NOT NULL,
     tracking_no text NOT NULL,
@@ -946,6 +1003,7 @@ CREATE TABLE public.kept_documents (
     content bytea NOT NULL
 );
 
+-- outbox/internal/query: The log that changed_from reads, which triggers fill and an ordinary purchase leaves alone.
 CREATE TABLE public.label_changes (
     change_id uuid DEFAULT gen_random_uuid() NOT NULL,
     label_id uuid NOT NULL,
@@ -953,6 +1011,7 @@ CREATE TABLE public.label_changes (
     caller_id text NOT NULL
 );
 
+-- document: Each label's printable bytes, or their key in object storage.
 CREATE TABLE public.label_documents (
     label_id uuid NOT NULL,
     format text NOT NULL,
@@ -965,6 +1024,7 @@ CREATE TABLE public.label_documents (
 );
 ALTER TABLE ONLY public.label_documents ALTER COLUMN content SET STORAGE EXTERNAL;
 
+-- document: A label's customs forms, and the documents of its further pieces.
 CREATE TABLE public.label_forms (
     label_id uuid NOT NULL,
     format text NOT NULL,
@@ -979,6 +1039,7 @@ CREATE TABLE public.label_forms (
 );
 ALTER TABLE ONLY public.label_forms ALTER COLUMN content SET STORAGE EXTERNAL;
 
+-- outbox/internal/intent: The pieces of a multi-piece label.
 CREATE TABLE public.label_pieces (
     label_id uuid NOT NULL,
     piece_no smallint NOT NULL,
@@ -987,6 +1048,7 @@ CREATE TABLE public.label_pieces (
     CONSTRAINT label_pieces_piece_no_check CHECK ((piece_no > 0))
 );
 
+-- internal/order/wave: The labels that have joined a wave or have been printed.
 CREATE TABLE public.label_prints (
     label_id uuid NOT NULL,
     wave_no bigint,
@@ -996,6 +1058,7 @@ CREATE TABLE public.label_prints (
     pulled_at timestamp with time zone
 );
 
+-- internal/operations/lineage: What each running process remembers about the database, which tells a failover from a restore.
 CREATE TABLE public.lineage_witnesses (
     witness_id uuid NOT NULL,
     beats bigint NOT NULL,
@@ -1009,6 +1072,7 @@ CREATE TABLE public.lineage_witnesses (
 )
 WITH (fillfactor='20');
 
+-- outbox/internal/maintenance: One row with the positions of the sweeps for orphaned objects and expired personal data.
 CREATE TABLE public.maintenance_cursors (
     singleton boolean DEFAULT true NOT NULL,
     orphans_after text DEFAULT to_char((now() AT TIME ZONE 'UTC'::text), 'YYYY/MM/DD/HH24/MISS'::text) NOT NULL COLLATE pg_catalog."C",
@@ -1017,6 +1081,7 @@ CREATE TABLE public.maintenance_cursors (
     CONSTRAINT maintenance_cursors_singleton_check CHECK (singleton)
 );
 
+-- outbox/internal/manifest: The parts of a manifest that go to a carrier in one request each.
 CREATE TABLE public.manifest_batches (
     batch_id uuid NOT NULL,
     manifest_id uuid NOT NULL,
@@ -1049,6 +1114,7 @@ CREATE TABLE public.manifest_batches (
     CONSTRAINT manifest_batches_state_check CHECK ((state = ANY (ARRAY['pending'::text, 'created'::text, 'failed'::text, 'in_doubt'::text])))
 );
 
+-- outbox/internal/manifest: A derived table with the numbers of each manifest's labels.
 CREATE TABLE public.manifest_counts (
     manifest_id uuid NOT NULL,
     caller_id text NOT NULL COLLATE pg_catalog."C",
@@ -1060,6 +1126,7 @@ CREATE TABLE public.manifest_counts (
 
 ALTER TABLE ONLY public.manifest_counts REPLICA IDENTITY FULL;
 
+-- outbox/internal/manifest: The forms that carriers have returned for manifests.
 CREATE TABLE public.manifest_forms (
     manifest_id uuid NOT NULL,
     form_no integer NOT NULL,
@@ -1074,6 +1141,7 @@ CREATE TABLE public.manifest_forms (
     CONSTRAINT manifest_forms_document_state_check CHECK ((document_state = ANY (ARRAY['stored'::text, 'pending'::text, 'lost'::text, 'expired'::text])))
 );
 
+-- outbox/internal/manifest: Each request to hand labels over to carriers.
 CREATE TABLE public.manifests (
     manifest_id uuid NOT NULL,
     caller_id text NOT NULL COLLATE pg_catalog."C",
@@ -1083,6 +1151,7 @@ CREATE TABLE public.manifests (
     created_at timestamp with time zone DEFAULT now() NOT NULL
 );
 
+-- internal/finance: The amounts of month_entries, divided by invoice and by payment.
 CREATE TABLE public.month_details (
     month date NOT NULL,
     entry_no integer NOT NULL,
@@ -1104,10 +1173,12 @@ CREATE TABLE public.month_details (
     CONSTRAINT journal_entries_cents_check CHECK ((cents <> 0))
 );
 
+-- internal/operations/storage: The queue of deletions of release 0.2, which its trigger keeps empty.
 CREATE TABLE public.object_deletions (
     object_key text NOT NULL COLLATE pg_catalog."C"
 );
 
+-- internal/records: The console's search index, which it fills in the background.
 CREATE TABLE public.order_search (
     created_at timestamp with time zone NOT NULL,
     intent_id uuid NOT NULL,
@@ -1121,6 +1192,7 @@ CREATE TABLE public.order_search (
     with_email boolean DEFAULT false NOT NULL
 );
 
+-- internal/records: One row with the positions of the search indexer's passes.
 CREATE TABLE public.order_search_progress (
     singleton boolean DEFAULT true NOT NULL,
     indexed_at timestamp with time zone DEFAULT '0001-01-01 00:00:00+00'::timestamp with time zone NOT NULL,
@@ -1133,6 +1205,7 @@ CREATE TABLE public.order_search_progress (
     CONSTRAINT order_search_progress_singleton_check CHECK (singleton)
 );
 
+-- internal/records: A derived table with the orders in the console's small views.
 CREATE TABLE public.order_views (
     intent_id uuid NOT NULL,
     created_at timestamp with time zone NOT NULL,
@@ -1143,6 +1216,7 @@ CREATE TABLE public.order_views (
 )
 WITH (autovacuum_vacuum_scale_factor='0.02');
 
+-- outbox/internal/intent: Hourly totals of purchases, with separate rows for each session so that batches do not wait for each other.
 CREATE TABLE public.purchase_stats (
     hour timestamp with time zone NOT NULL,
     carrier text NOT NULL,
@@ -1156,6 +1230,7 @@ CREATE TABLE public.purchase_stats (
 )
 WITH (fillfactor='20');
 
+-- reconcile/evaluate: The settings of an account's latest evaluation, and where the next one resumes.
 CREATE TABLE public.reconcile_checkpoints (
     carrier text NOT NULL,
     settings jsonb NOT NULL,
@@ -1165,6 +1240,7 @@ CREATE TABLE public.reconcile_checkpoints (
     skipped boolean DEFAULT false NOT NULL
 );
 
+-- reconcile/store: Each reconciliation run, with its exit status and report.
 CREATE TABLE public.reconcile_log (
     run_id bigint NOT NULL,
     carrier text NOT NULL,
@@ -1187,6 +1263,7 @@ ALTER TABLE public.reconcile_log ALTER COLUMN run_id ADD GENERATED ALWAYS AS IDE
     CACHE 1
 );
 
+-- reconcile/evaluate: A cache of the part of each overlapping copy of an invoice that counts.
 CREATE TABLE public.reconcile_merges (
     merge_key text NOT NULL,
     invoice_id bigint NOT NULL,
@@ -1198,6 +1275,7 @@ CREATE TABLE public.reconcile_merges (
     conflicts bigint NOT NULL
 );
 
+-- reconcile/evaluate: What each tracking number adds to the checkpoint's totals.
 CREATE TABLE public.reconcile_results (
     carrier text NOT NULL,
     key text NOT NULL COLLATE pg_catalog."C",
@@ -1213,12 +1291,14 @@ CREATE TABLE public.reconcile_results (
 
 ALTER TABLE ONLY public.reconcile_results REPLICA IDENTITY FULL;
 
+-- reconcile/evaluate: Each evaluation whose result was saved.
 CREATE TABLE public.reconcile_runs (
     carrier text NOT NULL,
     as_of date NOT NULL,
     first_run_at timestamp with time zone DEFAULT now() NOT NULL
 );
 
+-- outbox/internal/recovery: Each recovery after a restore, with the time from which commits may be lost.
 CREATE TABLE public.recoveries (
     recovery_id bigint NOT NULL,
     lost_since timestamp with time zone NOT NULL,
@@ -1245,6 +1325,7 @@ ALTER TABLE public.recoveries ALTER COLUMN recovery_id ADD GENERATED ALWAYS AS I
     CACHE 1
 );
 
+-- outbox/internal/recovery: A recovery's lookups of one version of a parcel at one account.
 CREATE TABLE public.recovery_checks (
     check_id uuid NOT NULL,
     recovery_id bigint NOT NULL,
@@ -1262,6 +1343,7 @@ CREATE TABLE public.recovery_checks (
     CONSTRAINT recovery_checks_result_check CHECK ((result = ANY (ARRAY['none'::text, 'live'::text, 'voided'::text, 'unknown'::text])))
 );
 
+-- outbox/internal/recovery: An operator's declarations that a caller has repeated all of its lost orders.
 CREATE TABLE public.recovery_declarations (
     recovery_id bigint NOT NULL,
     caller_id text,
@@ -1271,6 +1353,7 @@ CREATE TABLE public.recovery_declarations (
 
 ALTER TABLE ONLY public.recovery_declarations REPLICA IDENTITY FULL;
 
+-- outbox/internal/recovery: The orders for which a recovery has assumed a lost call.
 CREATE TABLE public.recovery_intents (
     intent_id uuid NOT NULL,
     recovery_id bigint NOT NULL,
@@ -1281,6 +1364,7 @@ CREATE TABLE public.recovery_intents (
     CONSTRAINT recovery_intents_stage_check CHECK ((stage = ANY (ARRAY['new'::text, 'planned'::text, 'done'::text])))
 );
 
+-- outbox/internal/accountstate: The accounts that no worker serves, and since when.
 CREATE TABLE public.unserved_accounts (
     carrier text NOT NULL,
     since timestamp with time zone DEFAULT now() NOT NULL,
@@ -1288,6 +1372,7 @@ CREATE TABLE public.unserved_accounts (
     removed boolean DEFAULT false NOT NULL
 );
 
+-- outbox/internal/settle: The calls that were closed without proof that they sold nothing, with the search for their label.
 CREATE TABLE public.risked_calls (
     intent_id uuid NOT NULL,
     call_no integer NOT NULL,
@@ -1304,6 +1389,7 @@ CREATE TABLE public.risked_calls (
     accepted_by text DEFAULT 'account'::text NOT NULL
 );
 
+-- outbox/internal/settle: The permanent idempotency keys of settlements.
 CREATE TABLE public.settlement_keys (
     caller_id text NOT NULL COLLATE pg_catalog."C",
     idem_key text NOT NULL COLLATE pg_catalog."C",
@@ -1317,6 +1403,7 @@ CREATE TABLE public.settlement_keys (
     CONSTRAINT settlement_keys_request_hash_check CHECK ((length(request_hash) = 32))
 );
 
+-- outbox/internal/dispatch: The prices of the calls in flight or in doubt at an account with a spend limit.
 CREATE TABLE public.spend_reservations (
     intent_id uuid NOT NULL,
     carrier text NOT NULL,
@@ -1327,6 +1414,7 @@ CREATE TABLE public.spend_reservations (
 )
 WITH (autovacuum_vacuum_scale_factor='0', autovacuum_vacuum_threshold='1000');
 
+-- internal/platform/derived: The ids for which a derived table may be out of date.
 CREATE TABLE public.stale_marks (
     id uuid NOT NULL,
     marked_at timestamp with time zone DEFAULT 'infinity'::timestamp with time zone NOT NULL,
@@ -1336,6 +1424,7 @@ WITH (autovacuum_vacuum_scale_factor='0', autovacuum_vacuum_threshold='1000', va
 
 ALTER TABLE ONLY public.stale_marks REPLICA IDENTITY FULL;
 
+-- outbox/internal/tracking: The accounts whose labels are tracked, with their progress and budget.
 CREATE TABLE public.tracking_accounts (
     carrier text NOT NULL,
     budget_day date DEFAULT '1970-01-01'::date NOT NULL,
@@ -1350,6 +1439,7 @@ CREATE TABLE public.tracking_accounts (
 )
 WITH (fillfactor='20');
 
+-- outbox/internal/manifest: A derived table with the groups of labels that a manifest treats alike.
 CREATE TABLE public.unmanifested_classes (
     class uuid NOT NULL,
     labels bigint NOT NULL,
@@ -1360,6 +1450,7 @@ CREATE TABLE public.unmanifested_classes (
 )
 WITH (fillfactor='50');
 
+-- outbox/internal/manifest: A derived table with the labels that are on no manifest yet.
 CREATE TABLE public.unmanifested_labels (
     label_id uuid NOT NULL,
     class uuid NOT NULL,
@@ -1368,6 +1459,7 @@ CREATE TABLE public.unmanifested_labels (
 )
 WITH (autovacuum_vacuum_scale_factor='0.02');
 
+-- internal/order/wave: A derived table with the print queue.
 CREATE TABLE public.unprinted_labels (
     label_id uuid NOT NULL,
     expires_at timestamp with time zone NOT NULL,
@@ -1378,6 +1470,7 @@ CREATE TABLE public.unprinted_labels (
 )
 WITH (autovacuum_vacuum_scale_factor='0.02');
 
+-- outbox/internal/accountstate: The recent responses that could not be read, with a redacted excerpt.
 CREATE TABLE public.unreadable_responses (
     carrier text NOT NULL,
     response_id bigint NOT NULL,
@@ -1398,12 +1491,14 @@ ALTER TABLE public.unreadable_responses ALTER COLUMN response_id ADD GENERATED A
     CACHE 1
 );
 
+-- outbox/internal/query: The rejected and failed orders, because an index on their state would prevent heap-only updates.
 CREATE TABLE public.unsuccessful_intents (
     intent_id uuid NOT NULL,
     created_at timestamp with time zone NOT NULL,
     state text NOT NULL
 );
 
+-- internal/order/wave: Each set of labels that a supervisor has taken to print.
 CREATE TABLE public.waves (
     wave_no bigint NOT NULL,
     request_key text NOT NULL,
@@ -1412,6 +1507,7 @@ CREATE TABLE public.waves (
     created_at timestamp with time zone DEFAULT now() NOT NULL
 );
 
+-- webhook: The delivery of each event to each endpoint.
 CREATE TABLE public.webhook_deliveries (
     endpoint_id uuid NOT NULL,
     event_id uuid NOT NULL,
@@ -1431,6 +1527,7 @@ CREATE TABLE public.webhook_deliveries (
 )
 WITH (fillfactor='80');
 
+-- webhook: Where each caller receives events, with the signing secrets.
 CREATE TABLE public.webhook_endpoints (
     endpoint_id uuid NOT NULL,
     caller_id text NOT NULL,
@@ -1449,6 +1546,7 @@ CREATE TABLE public.webhook_endpoints (
     CONSTRAINT webhook_endpoints_url_check CHECK (((length(url) >= 1) AND (length(url) <= 2000)))
 );
 
+-- internal/operations/lineage: A counter for each worker, which goes back if commits are lost.
 CREATE TABLE public.worker_heartbeats (
     worker_id uuid NOT NULL,
     beats bigint NOT NULL,
@@ -2119,98 +2217,118 @@ CREATE INDEX webhook_deliveries_given_up ON public.webhook_deliveries USING btre
 
 CREATE UNIQUE INDEX webhook_endpoints_active ON public.webhook_endpoints USING btree (caller_id, url) WHERE (disabled_at IS NULL);
 
+-- internal/contract/shippable: Marks all of a parcel's versions as changed when one is cancelled.
 CREATE TRIGGER carrier_calls_cancellation AFTER INSERT ON public.carrier_calls FOR EACH ROW WHEN ((new.outcome = 'cancel_requested'::text)) EXECUTE FUNCTION public.record_parcel_change();
 
+-- outbox/internal/maintenance: Enforces that no carrier's text enters the timeline of an erased order.
 CREATE TRIGGER carrier_calls_drop_text BEFORE INSERT ON public.carrier_calls FOR EACH ROW WHEN (((new.carrier_message <> ''::text) AND (new.actor IS NULL))) EXECUTE FUNCTION public.drop_text_of_erased('carrier_message');
 
+-- outbox/internal/txn: Enforces that a worker older than the previous release gets no lease.
 CREATE TRIGGER idempotency_keys_gate BEFORE UPDATE OF lease_token ON public.idempotency_keys FOR EACH ROW WHEN (((new.lease_token IS NOT NULL) AND (new.lease_token IS DISTINCT FROM old.lease_token) AND (COALESCE((NULLIF(current_setting('waybill.worker_schema'::text, true), ''::text))::integer, 0) < 75))) EXECUTE FUNCTION public.refuse_outdated_worker();
 
+-- reconcile/store: Enforces that an invoice's lines are deleted with it, in place of a foreign key.
 CREATE TRIGGER invoices_take_their_lines AFTER DELETE ON public.invoices REFERENCING OLD TABLE AS gone FOR EACH STATEMENT EXECUTE FUNCTION public.delete_lines_of_invoices();
 
+-- outbox/internal/void: Covers for a call of release 0.1 that is in flight during an upgrade, by voiding the label of a cancelled order.
 CREATE CONSTRAINT TRIGGER label_intents_cancelled_purchase AFTER UPDATE OF finished_at ON public.label_intents DEFERRABLE INITIALLY DEFERRED FOR EACH ROW WHEN (((new.state = 'purchased'::text) AND (old.state <> 'purchased'::text) AND (new.cancelled_by IS NOT NULL))) EXECUTE FUNCTION public.void_cancelled_purchase();
 
-CREATE TRIGGER label_intents_clear_search AFTER UPDATE OF erased_at ON public.label_intents FOR EACH ROW WHEN ((old.erased_at IS DISTINCT FROM new.erased_at)) EXECUTE FUNCTION public.clear_order_search();
-
+-- outbox/internal/query: Covers for a call of release 0.1 that is in flight during an upgrade, by setting the end_reason that lists need.
 CREATE TRIGGER label_intents_end_reason AFTER UPDATE OF finished_at ON public.label_intents FOR EACH ROW WHEN (((new.state = ANY (ARRAY['rejected'::text, 'failed'::text])) AND (new.end_reason IS NULL))) EXECUTE FUNCTION public.default_end_reason();
 
-CREATE TRIGGER label_intents_erase_forms AFTER UPDATE OF erased_at ON public.label_intents FOR EACH ROW WHEN (((old.erased_at IS NULL) AND (new.erased_at IS NOT NULL) AND (old.label_id IS NOT NULL))) EXECUTE FUNCTION public.erase_manifest_forms();
+-- outbox/internal/maintenance: Erases an order's personal data in other tables when erased_at is set.
+CREATE TRIGGER label_intents_erase AFTER UPDATE OF erased_at ON public.label_intents FOR EACH ROW WHEN (((old.erased_at IS NULL) AND (new.erased_at IS NOT NULL))) EXECUTE FUNCTION public.erase_order();
 
-CREATE TRIGGER label_intents_erase_histories AFTER UPDATE OF erased_at ON public.label_intents FOR EACH ROW WHEN (((old.erased_at IS NULL) AND (new.erased_at IS NOT NULL))) EXECUTE FUNCTION public.erase_tracking_histories();
-
-CREATE TRIGGER label_intents_erase_metadata AFTER UPDATE OF erased_at ON public.label_intents FOR EACH ROW WHEN (((old.erased_at IS NULL) AND (new.erased_at IS NOT NULL))) EXECUTE FUNCTION public.erase_intent_metadata();
-
-CREATE TRIGGER label_intents_erase_text AFTER UPDATE OF erased_at ON public.label_intents FOR EACH ROW WHEN (((old.erased_at IS NULL) AND (new.erased_at IS NOT NULL))) EXECUTE FUNCTION public.erase_text_of_intent();
-
-CREATE TRIGGER label_intents_keep_direction AFTER UPDATE OF erased_at ON public.label_intents FOR EACH ROW WHEN (((old.request ->> 'return'::text) = 'true'::text)) EXECUTE FUNCTION public.keep_direction();
-
-CREATE TRIGGER label_intents_keep_other_payer AFTER UPDATE OF erased_at ON public.label_intents FOR EACH ROW WHEN (((old.request ->> 'billing'::text) IS NOT NULL)) EXECUTE FUNCTION public.keep_other_payer();
-
+-- internal/platform/derived: Marks an order that ends without a label, or changes after its first call or its end.
 CREATE TRIGGER label_intents_mark_changed AFTER UPDATE ON public.label_intents FOR EACH ROW WHEN (((old.finished_at IS NOT NULL) OR (new.end_reason IS NOT NULL) OR ((old.calls > 0) AND (new.finished_at IS NULL) AND ((old.remote_id IS DISTINCT FROM new.remote_id) OR ((old.request)::text IS DISTINCT FROM (new.request)::text))))) EXECUTE FUNCTION public.record_intent_change();
 
+-- internal/platform/derived: Marks an order that is deleted.
 CREATE TRIGGER label_intents_mark_deleted AFTER DELETE ON public.label_intents FOR EACH ROW EXECUTE FUNCTION public.record_intent_change();
 
+-- internal/platform/derived: Marks an order that has already ended when it is inserted.
 CREATE TRIGGER label_intents_mark_ended AFTER INSERT ON public.label_intents FOR EACH ROW WHEN ((new.end_reason IS NOT NULL)) EXECUTE FUNCTION public.record_intent_change();
 
+-- internal/contract/shippable: Marks all of a parcel's versions as changed when a later one is ordered.
 CREATE TRIGGER label_intents_next_version AFTER INSERT ON public.label_intents FOR EACH ROW WHEN ((new.label_version > 1)) EXECUTE FUNCTION public.record_parcel_change();
 
+-- outbox/internal/accept: Enforces that no order repeats the key or the parcel of an archived one.
 CREATE TRIGGER label_intents_not_archived AFTER INSERT ON public.label_intents REFERENCING NEW TABLE AS inserted FOR EACH STATEMENT EXECUTE FUNCTION public.refuse_archived_duplicates();
 
+-- outbox/internal/accept: Enforces that no order overlaps another shipment's parcels, by skipping its row as ON CONFLICT DO NOTHING would.
 CREATE TRIGGER label_intents_overlap BEFORE INSERT ON public.label_intents FOR EACH ROW WHEN (((new.parcel_no > 1) OR (new.label_version > 1) OR (new.pieces > 1))) EXECUTE FUNCTION public.skip_overlapping_intent();
 
+-- internal/contract/shippable: Marks all of a parcel's versions as changed when a later one ends.
 CREATE TRIGGER label_intents_version_ended AFTER UPDATE OF finished_at ON public.label_intents FOR EACH ROW WHEN (((new.label_version > 1) AND (new.finished_at IS NOT NULL))) EXECUTE FUNCTION public.record_parcel_change();
 
+-- internal/platform/derived: Marks a label whose print is changed or deleted.
 CREATE TRIGGER label_prints_mark_changed AFTER DELETE OR UPDATE ON public.label_prints FOR EACH ROW EXECUTE FUNCTION public.mark_labels('unprinted_labels', 'order_views');
 
+-- internal/platform/derived: Marks the labels that join a wave or are printed.
 CREATE TRIGGER label_prints_mark_new AFTER INSERT ON public.label_prints REFERENCING NEW TABLE AS changed FOR EACH STATEMENT EXECUTE FUNCTION public.mark_labels('unprinted_labels', 'order_views');
 
+-- outbox/internal/query: Marks a label as changed when its tracking status changes.
 CREATE TRIGGER label_tracking_changed AFTER UPDATE ON public.label_tracking FOR EACH ROW WHEN ((((old.state = 'scanned'::text) IS DISTINCT FROM (new.state = 'scanned'::text)) OR (old.status IS DISTINCT FROM new.status))) EXECUTE FUNCTION public.record_label_change();
 
+-- internal/platform/derived: Marks a label whose tracking changes its place in the print queue or a view.
 CREATE TRIGGER label_tracking_mark_changed AFTER UPDATE ON public.label_tracking FOR EACH ROW WHEN ((((old.state = 'scanned'::text) <> (new.state = 'scanned'::text)) OR (old.unused <> new.unused) OR (old.stalled <> new.stalled) OR (((old.status = ANY (ARRAY['exception'::text, 'returned'::text])) IS TRUE) <> ((new.status = ANY (ARRAY['exception'::text, 'returned'::text])) IS TRUE)))) EXECUTE FUNCTION public.mark_labels('unprinted_labels', 'order_views');
 
+-- internal/platform/derived: Marks a label whose first tracking row already has a result.
 CREATE TRIGGER label_tracking_mark_new AFTER INSERT ON public.label_tracking FOR EACH ROW WHEN ((new.state <> 'unchecked'::text)) EXECUTE FUNCTION public.mark_labels('unprinted_labels', 'order_views');
 
+-- internal/records: Marks an order's search text as stale when its label's reference or tracking number changes.
 CREATE TRIGGER labels_clear_search AFTER UPDATE OF custom_reference, tracking_no ON public.labels FOR EACH ROW WHEN (((old.custom_reference <> new.custom_reference) OR (old.tracking_no <> new.tracking_no))) EXECUTE FUNCTION public.clear_order_search();
 
+-- outbox/internal/maintenance: Enforces that no carrier's response to a void is stored for an erased order.
 CREATE TRIGGER labels_drop_text BEFORE UPDATE OF void_message ON public.labels FOR EACH ROW WHEN ((new.void_message <> ''::text)) EXECUTE FUNCTION public.drop_text_of_erased('void_message');
 
-CREATE TRIGGER labels_forms_due AFTER UPDATE OF document_state ON public.labels FOR EACH ROW WHEN ((new.forms_due AND (old.document_state = 'due'::text) AND (new.document_state = 'stored'::text))) EXECUTE FUNCTION public.refuse_missing_forms();
-
+-- internal/platform/derived: Marks a label when a column changes that the derived tables read.
 CREATE TRIGGER labels_mark_changed AFTER UPDATE OF caller_id, carrier, account, shop, label_version, pieces, tracking_no, bought_at, discarded, voided_at, replaced_at, released_at ON public.labels FOR EACH ROW EXECUTE FUNCTION public.mark_labels('unprinted_labels', 'unmanifested_labels', 'order_views');
 
+-- internal/platform/derived: Marks the labels that are deleted.
 CREATE TRIGGER labels_mark_deleted AFTER DELETE ON public.labels REFERENCING OLD TABLE AS changed FOR EACH STATEMENT EXECUTE FUNCTION public.mark_labels('unprinted_labels', 'unmanifested_labels');
 
+-- internal/platform/derived: Marks a label for the print queue when its document arrives or changes.
 CREATE TRIGGER labels_mark_document AFTER UPDATE OF document_state, label_format ON public.labels FOR EACH ROW EXECUTE FUNCTION public.mark_labels('unprinted_labels');
 
+-- internal/platform/derived: Marks new labels for the print queue and End of day.
 CREATE TRIGGER labels_mark_new AFTER INSERT ON public.labels REFERENCING NEW TABLE AS changed FOR EACH STATEMENT EXECUTE FUNCTION public.mark_labels('unprinted_labels', 'unmanifested_labels');
 
+-- internal/platform/derived: Marks a label that is already held, replaced or being voided when it is inserted.
 CREATE TRIGGER labels_mark_stopped AFTER INSERT ON public.labels FOR EACH ROW WHEN (((new.void_state <> 'none'::text) OR new.held OR (new.replaced_at IS NOT NULL))) EXECUTE FUNCTION public.mark_labels('order_views');
 
+-- internal/contract/shippable: Marks all of a parcel's versions as changed when a label's void, hold or confirmation changes.
 CREATE TRIGGER labels_parcel_changed AFTER UPDATE OF void_state, held, confirmed_version ON public.labels FOR EACH ROW WHEN ((((old.void_state IS DISTINCT FROM new.void_state) OR (old.held IS DISTINCT FROM new.held)) OR (old.confirmed_version IS DISTINCT FROM new.confirmed_version))) EXECUTE FUNCTION public.record_parcel_change();
 
+-- internal/contract/shippable: Passes an operator's hold to the parcel's next label.
 CREATE TRIGGER labels_pass_hold AFTER INSERT OR UPDATE OF discarded ON public.labels FOR EACH ROW WHEN (((new.label_version > 1) AND (new.discarded IS NULL))) EXECUTE FUNCTION public.pass_hold();
 
-CREATE TRIGGER labels_pieces BEFORE UPDATE OF document_state, void_state ON public.labels FOR EACH ROW WHEN (((old.pieces > 1) AND (((old.document_state = 'due'::text) AND (new.document_state <> 'due'::text)) OR ((old.void_state = 'requested'::text) AND (new.void_state = 'refused'::text))) AND (COALESCE((NULLIF(current_setting('waybill.worker_schema'::text, true), ''::text))::integer, 0) < 42))) EXECUTE FUNCTION public.refuse_unknown_pieces();
-
+-- internal/contract/shippable: Passes an operator's hold back to the parcel's earlier live label when the held one is voided.
 CREATE TRIGGER labels_return_hold AFTER UPDATE OF void_state ON public.labels FOR EACH ROW WHEN ((new.held AND new.held_by_operator AND (old.void_state = ANY (ARRAY['none'::text, 'refused'::text])) AND (new.void_state <> ALL (ARRAY['none'::text, 'refused'::text])))) EXECUTE FUNCTION public.return_hold();
 
+-- outbox/internal/query: Marks a label as changed when its revision rises for another reason than a void or a hold.
 CREATE TRIGGER labels_revised AFTER UPDATE OF revision ON public.labels FOR EACH ROW WHEN (((old.revision <> new.revision) AND ((old.void_state = new.void_state) AND (old.held = new.held)))) EXECUTE FUNCTION public.record_label_change();
 
+-- outbox/internal/query: Marks a new label as changed if its bought_at is not the present, so that a poll does not miss it.
 CREATE TRIGGER labels_stored_late AFTER INSERT ON public.labels FOR EACH ROW WHEN (((new.learned_by <> 'call'::text) OR (abs(date_part('epoch'::text, (clock_timestamp() - new.bought_at))) > (2)::double precision))) EXECUTE FUNCTION public.record_label_change();
 
+-- outbox/internal/query: Enforces that a label's changes are deleted with it, in place of a foreign key.
 CREATE TRIGGER labels_take_their_changes AFTER DELETE ON public.labels REFERENCING OLD TABLE AS gone FOR EACH STATEMENT EXECUTE FUNCTION public.delete_label_changes();
 
+-- internal/platform/derived: Marks the counts of the manifests whose labels change.
 CREATE TRIGGER manifest_labels_count_changed AFTER UPDATE ON public.manifest_labels REFERENCING NEW TABLE AS changed FOR EACH STATEMENT EXECUTE FUNCTION public.mark_manifests();
 
+-- internal/platform/derived: Marks the counts of the manifests that gain labels.
 CREATE TRIGGER manifest_labels_count_new AFTER INSERT ON public.manifest_labels REFERENCING NEW TABLE AS changed FOR EACH STATEMENT EXECUTE FUNCTION public.mark_manifests();
 
+-- internal/platform/derived: Marks a label that is taken off a manifest, or put back.
 CREATE TRIGGER manifest_labels_mark_changed AFTER UPDATE ON public.manifest_labels FOR EACH ROW WHEN (((old.left_off IS NULL) <> (new.left_off IS NULL))) EXECUTE FUNCTION public.mark_labels('unmanifested_labels');
 
+-- internal/platform/derived: Marks the labels that are added to a manifest.
 CREATE TRIGGER manifest_labels_mark_new AFTER INSERT ON public.manifest_labels REFERENCING NEW TABLE AS changed FOR EACH STATEMENT EXECUTE FUNCTION public.mark_labels('unmanifested_labels');
 
+-- internal/finance: Enforces that a closed month is not closed again, by numbering each close after the last reopening.
 CREATE TRIGGER number_month_close BEFORE INSERT ON public.month_closes FOR EACH ROW EXECUTE FUNCTION public.number_month_close();
 
-CREATE TRIGGER reconcile_runs_archive BEFORE INSERT ON public.reconcile_runs FOR EACH STATEMENT EXECUTE FUNCTION public.refuse_run_without_archive();
-
+-- internal/operations/storage: Covers for release 0.2 during an upgrade, by moving its deletions to document_deletions.
 CREATE TRIGGER redirect BEFORE INSERT ON public.object_deletions FOR EACH ROW EXECUTE FUNCTION public.redirect_object_deletion();
 
 ALTER TABLE ONLY public.allocations
@@ -2281,6 +2399,7 @@ ALTER TABLE ONLY public.webhook_endpoints
 
 -- Views
 
+-- internal/operations/archive: The identity of every order, archived or not.
 CREATE VIEW public.all_intents AS
     SELECT intent_id, caller_id, idem_key, order_id, order_text, shop, parcel_no, label_version, pieces, reference, end_reason,
         created_at, finished_at IS NOT NULL AS finished, false AS archived
@@ -2290,6 +2409,7 @@ CREATE VIEW public.all_intents AS
         created_at, true, true
     FROM archived_orders WHERE lost_no = 0;
 
+-- internal/operations/archive: What reconciliation needs of every label, archived or not.
 CREATE VIEW public.all_labels AS
     SELECT label_id, intent_id, lost_no, caller_id COLLATE "C", created_by_key COLLATE "C", order_id, order_text, shop, parcel_no, label_version,
         pieces, reference, carrier, account, tracking_no, carrier_label_id, cost_cents, currency, bought_at, voided_at,
@@ -2311,46 +2431,50 @@ CREATE VIEW public.all_labels AS
         (nothing_to_refund OR void_scanned_at = 'infinity') IS TRUE
     FROM archived_orders WHERE label_id IS NOT NULL;
 
+-- internal/operations/archive: The labels of every manifest, archived or not.
 CREATE VIEW public.all_manifest_labels AS
     SELECT manifest_id, caller_id, label_id, batch_id, left_off, form_no FROM manifest_labels
     UNION ALL
     SELECT manifest_id, caller_id, unnest(label_ids), batch_id, NULL, form_no FROM archived_manifest_labels;
 
+-- internal/finance: The months that are closed now.
 CREATE VIEW public.closed_months AS
 SELECT month, actor, why, closed_at FROM month_closes c
 WHERE NOT EXISTS (SELECT FROM month_reopenings r WHERE (r.month, r.revision) = (c.month, c.revision));
 
+-- internal/operations/fleet: The accounts of the outdated workers that are still running.
 CREATE VIEW public.earlier_release_accounts AS
     SELECT carrier, max(seen_at) AS seen_at
-    FROM (
-        SELECT substr(name, length('labels-') + 1), updated_at
-        FROM river_queue
-        WHERE starts_with(name, 'labels-') AND updated_at > now() - interval '11 minutes'
-        UNION ALL
-        SELECT jsonb_object_keys(accounts), seen_at FROM outdated_workers WHERE seen_at > now() - interval '20 seconds'
-    ) AS reports (carrier, seen_at)
+    FROM outdated_workers, jsonb_object_keys(accounts) AS carrier
+    WHERE seen_at > now() - interval '20 seconds'
     GROUP BY carrier;
 
+-- internal/finance: The journals of the months that are closed now.
 CREATE VIEW public.journal_entries AS
 SELECT month, entry_no, period, type, carrier, account, shop, currency, debit, credit, debit_code, credit_code, cents FROM month_entries e
 WHERE NOT EXISTS (SELECT FROM month_reopenings r WHERE (r.month, r.revision) = (e.month, e.revision));
 
+-- internal/operations/fleet: The processes that have reported in the last 20 seconds, except outdated workers.
 CREATE VIEW public.live_processes AS
     SELECT * FROM processes
     WHERE seen_at > now() - interval '20 seconds' AND process_id NOT IN (SELECT process_id FROM outdated_workers);
 
+-- internal/operations/fleet: The workers that are too old to buy.
 CREATE VIEW public.outdated_workers AS
     SELECT process_id, accounts, seen_at FROM processes WHERE program = 'worker' AND release IS NULL;
 
+-- outbox/internal/accountstate: The accounts that have had no worker for long enough to count as removed.
 CREATE VIEW public.removed_accounts AS
     SELECT carrier, since FROM unserved_accounts
     WHERE removed AND carrier NOT IN (SELECT carrier FROM served_accounts);
 
+-- internal/operations/fleet: The accounts that a running worker has configured.
 CREATE VIEW public.served_accounts AS
     SELECT jsonb_object_keys(accounts) AS carrier FROM live_processes WHERE program = 'worker';
 
 -- Functions
 
+-- outbox/internal/accept: Finds the archived orders that have a key or a version of a parcel.
 CREATE OR REPLACE FUNCTION public.archived_duplicates(caller text, key text, order_number bigint, order_name text, shop_name text, parcel integer, version integer)
  RETURNS TABLE(intent_id uuid, by_key boolean)
  LANGUAGE sql
@@ -2362,6 +2486,7 @@ AS $function$
     WHERE (a.order_id = order_number OR a.order_text = order_name AND a.shop = shop_name) AND a.parcel_no = parcel AND a.label_version = version
 $function$;
 
+-- internal/operations/archive: Hashes a tracking number for archived_charges.
 CREATE OR REPLACE FUNCTION public.charge_hash(key text)
  RETURNS bigint
  LANGUAGE sql
@@ -2370,18 +2495,28 @@ AS $function$
     SELECT ('x' || encode(substr(sha256(convert_to(key, 'UTF8')), 1, 8), 'hex'))::bit(64)::bigint
 $function$;
 
+-- internal/records: Clears the search text of a changed label's order.
 CREATE OR REPLACE FUNCTION public.clear_order_search()
  RETURNS trigger
  LANGUAGE plpgsql
 AS $function$
 BEGIN
+    PERFORM clear_search_row(NEW.intent_id);
+    RETURN NULL;
+END $function$;
+
+-- internal/records: Removes an order's search text, and marks it for indexing.
+CREATE OR REPLACE FUNCTION public.clear_search_row(intent uuid)
+ RETURNS void
+ LANGUAGE plpgsql
+AS $function$
+BEGIN
     PERFORM pg_advisory_xact_lock_shared('order_search'::regclass::oid::integer, 0);
     UPDATE order_search SET stale = true, identifiers = '', personal = '', personal_words = '', trigrams = '{}'
-    WHERE intent_id = NEW.intent_id AND created_at = (SELECT created_at FROM label_intents WHERE intent_id = NEW.intent_id);
-    RETURN NULL;
-END
-$function$;
+    WHERE intent_id = intent AND created_at = (SELECT created_at FROM label_intents WHERE intent_id = intent);
+END $function$;
 
+-- outbox/internal/query: Gives a rejected or failed order an empty end_reason.
 CREATE OR REPLACE FUNCTION public.default_end_reason()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -2391,6 +2526,7 @@ BEGIN
     RETURN NULL;
 END $function$;
 
+-- outbox/internal/query: Deletes the changes of deleted labels.
 CREATE OR REPLACE FUNCTION public.delete_label_changes()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -2404,6 +2540,7 @@ BEGIN
     RETURN NULL;
 END $function$;
 
+-- reconcile/store: Deletes the lines of deleted invoices.
 CREATE OR REPLACE FUNCTION public.delete_lines_of_invoices()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -2416,12 +2553,14 @@ BEGIN
 END
 $function$;
 
+-- internal/operations/storage: Returns the id of the store that an object's key names.
 CREATE OR REPLACE FUNCTION public.document_store_id(object_key text)
  RETURNS integer
  LANGUAGE sql
  IMMUTABLE PARALLEL SAFE
 AS $function$ SELECT substring(object_key FROM '\.s([0-9]{1,9})$')::integer $function$;
 
+-- outbox/internal/maintenance: Empties the column that its argument names if the row's order is erased.
 CREATE OR REPLACE FUNCTION public.drop_text_of_erased()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -2437,81 +2576,38 @@ BEGIN
     RETURN NEW;
 END $function$;
 
-CREATE OR REPLACE FUNCTION public.erase_carrier_text(i label_intents)
- RETURNS void
- LANGUAGE plpgsql
- SET enable_seqscan TO 'off'
- SET jit TO 'off'
-AS $function$
-BEGIN
-    IF i.carrier_message <> '' THEN
-        -- The result equals the response that is rebuilt from the intent once its key has expired.
-        UPDATE idempotency_keys
-        SET response_body = convert_to(regexp_replace(convert_from(response_body, 'UTF8'), ',"carrier_message":"(?:[^"\\]|\\.)*"', ''), 'UTF8')
-        WHERE caller_id = i.caller_id AND idem_key = i.idem_key;
-        UPDATE label_intents SET carrier_message = NULL WHERE intent_id = i.intent_id;
-    END IF;
-    UPDATE labels SET void_message = '', revision = revision + 1 WHERE intent_id = i.intent_id AND void_message <> '';
-    -- An entry with an actor has that person's reason, which belongs to the audit log.
-    UPDATE carrier_calls SET carrier_message = '' WHERE intent_id = i.intent_id AND actor IS NULL AND carrier_message <> '';
-    UPDATE unreadable_responses SET excerpt = '' WHERE intent_id = i.intent_id;
-    UPDATE manifest_batches AS b SET carrier_message = ''
-    WHERE carrier = i.carrier AND carrier_message <> '' AND ship_date BETWEEN i.created_at::date - 1 AND i.finished_at::date + 14
-        AND EXISTS (SELECT FROM manifest_labels WHERE (manifest_id, caller_id, label_id) = (b.manifest_id, i.caller_id, i.label_id) OFFSET 0);
-END $function$;
-
-CREATE OR REPLACE FUNCTION public.erase_intent_metadata()
- RETURNS trigger
- LANGUAGE plpgsql
- SET enable_seqscan TO 'off'
- SET jit TO 'off'
-AS $function$
-BEGIN
-    DELETE FROM intent_metadata WHERE intent_id = NEW.intent_id;
-    IF FOUND THEN
-        UPDATE labels SET revision = revision + 1 WHERE intent_id = NEW.intent_id;
-    END IF;
-    RETURN NULL;
-END $function$;
-
-CREATE OR REPLACE FUNCTION public.erase_manifest_forms()
- RETURNS trigger
- LANGUAGE plpgsql
-AS $function$
-DECLARE
-    batches uuid[] := ARRAY(
-        SELECT batch_id FROM manifest_labels WHERE label_id = OLD.label_id AND left_off IS NULL
-        UNION ALL
-        SELECT batch_id FROM manifest_batches
-        WHERE carrier = OLD.carrier AND ship_date = (OLD.request ->> 'ship_date')::date AND whole_account
-    );
-BEGIN
-    -- A worker that is storing a form holds this lock, and then checks for erased orders.
-    PERFORM FROM manifest_batches WHERE batch_id = ANY (batches) ORDER BY batch_id FOR SHARE;
-    UPDATE manifest_forms SET document_state = 'expired', content = NULL
-    WHERE batch_id = ANY (batches) AND document_state <> 'expired';
-    RETURN NULL;
-END
-$function$;
-
-CREATE OR REPLACE FUNCTION public.erase_text_of_intent()
+-- outbox/internal/maintenance: Says what erasure removes and keeps.
+CREATE OR REPLACE FUNCTION public.erase_order()
  RETURNS trigger
  LANGUAGE plpgsql
  SECURITY DEFINER
- SET search_path TO 'public', 'pg_temp'
-AS $function$
-BEGIN
-    PERFORM erase_carrier_text(NEW);
-    RETURN NULL;
-END $function$;
-
-CREATE OR REPLACE FUNCTION public.erase_tracking_histories()
- RETURNS trigger
- LANGUAGE plpgsql
  SET enable_seqscan TO 'off'
  SET jit TO 'off'
+ SET search_path TO 'public', 'pg_temp'
 AS $function$
+DECLARE
+    batches uuid[];
 BEGIN
+    -- The transaction that sets erased_at removes the request's addresses, and the label's notes and documents.
+    -- This function removes the personal data in all other tables.
+    PERFORM clear_search_row(NEW.intent_id);
+
+    -- A manifest's forms list addresses. A close of the whole account may list a label that is not recorded on it.
+    IF OLD.label_id IS NOT NULL THEN
+        batches := ARRAY(
+            SELECT batch_id FROM manifest_labels WHERE label_id = OLD.label_id AND left_off IS NULL
+            UNION ALL
+            SELECT batch_id FROM manifest_batches
+            WHERE carrier = OLD.carrier AND ship_date = (OLD.request ->> 'ship_date')::date AND whole_account
+        );
+        -- A worker that is storing a form holds this lock, and then checks for erased orders.
+        PERFORM FROM manifest_batches WHERE batch_id = ANY (batches) ORDER BY batch_id FOR SHARE;
+        UPDATE manifest_forms SET document_state = 'expired', content = NULL
+        WHERE batch_id = ANY (batches) AND document_state <> 'expired';
+    END IF;
+
+    -- Tracking events say where the recipient lives. Rows without a history are updated too, in order to wait for a
+    -- worker that is storing the first one.
     UPDATE label_tracking
     SET histories = (
         SELECT jsonb_agg(history || jsonb_build_object('events', (
@@ -2521,9 +2617,40 @@ BEGIN
         FROM jsonb_array_elements(histories) WITH ORDINALITY AS pieces (history, n)
     )
     WHERE label_id = ANY (ARRAY(SELECT label_id FROM labels WHERE intent_id = NEW.intent_id));
+
+    -- A label shows the caller's metadata, so its revision rises.
+    DELETE FROM intent_metadata WHERE intent_id = NEW.intent_id;
+    IF FOUND THEN
+        UPDATE labels SET revision = revision + 1 WHERE intent_id = NEW.intent_id;
+    END IF;
+
+    -- A carrier's text may quote an address. drop_text_of_erased discards the text that arrives later.
+    IF NEW.carrier_message <> '' THEN
+        -- The result equals the response that is rebuilt from the intent once its key has expired.
+        UPDATE idempotency_keys
+        SET response_body = convert_to(regexp_replace(convert_from(response_body, 'UTF8'), ',"carrier_message":"(?:[^"\\]|\\.)*"', ''), 'UTF8')
+        WHERE caller_id = NEW.caller_id AND idem_key = NEW.idem_key;
+        UPDATE label_intents SET carrier_message = NULL WHERE intent_id = NEW.intent_id;
+    END IF;
+    UPDATE labels SET void_message = '', revision = revision + 1 WHERE intent_id = NEW.intent_id AND void_message <> '';
+    -- An entry with an actor has that person's reason, which belongs to the audit log.
+    UPDATE carrier_calls SET carrier_message = '' WHERE intent_id = NEW.intent_id AND actor IS NULL AND carrier_message <> '';
+    UPDATE unreadable_responses SET excerpt = '' WHERE intent_id = NEW.intent_id;
+    UPDATE manifest_batches AS b SET carrier_message = ''
+    WHERE carrier = NEW.carrier AND carrier_message <> '' AND ship_date BETWEEN NEW.created_at::date - 1 AND NEW.finished_at::date + 14
+        AND EXISTS (SELECT FROM manifest_labels WHERE (manifest_id, caller_id, label_id) = (b.manifest_id, NEW.caller_id, NEW.label_id) OFFSET 0);
+
+    -- Two facts of the request are kept: versions of a parcel need its direction, and reconciliation needs its payer.
+    IF OLD.request ->> 'return' = 'true' THEN
+        INSERT INTO erased_returns VALUES (NEW.intent_id) ON CONFLICT DO NOTHING;
+    END IF;
+    IF OLD.request ->> 'billing' IS NOT NULL THEN
+        UPDATE label_intents SET other_payer = true WHERE intent_id = NEW.intent_id;
+    END IF;
     RETURN NULL;
 END $function$;
 
+-- internal/contract/shippable: Puts a label on an operator's hold that comes from another version, with an audit entry.
 CREATE OR REPLACE FUNCTION public.inherit_hold(label uuid, from_version integer)
  RETURNS void
  LANGUAGE plpgsql
@@ -2542,6 +2669,7 @@ BEGIN
     SELECT 'waybill', 'intent.hold', intent_id::text, 'An operator put version ' || from_version || ' on hold.' FROM inherited;
 END $function$;
 
+-- internal/contract/shippable: Reports whether an order is a return, also after its erasure.
 CREATE OR REPLACE FUNCTION public.is_return(intent uuid)
  RETURNS boolean
  LANGUAGE plpgsql
@@ -2556,26 +2684,7 @@ BEGIN
         EXISTS (SELECT FROM erased_returns WHERE intent_id = intent));
 END $function$;
 
-CREATE OR REPLACE FUNCTION public.keep_direction()
- RETURNS trigger
- LANGUAGE plpgsql
- SECURITY DEFINER
- SET search_path TO 'public', 'pg_temp'
-AS $function$
-BEGIN
-    INSERT INTO erased_returns VALUES (NEW.intent_id) ON CONFLICT DO NOTHING;
-    RETURN NULL;
-END $function$;
-
-CREATE OR REPLACE FUNCTION public.keep_other_payer()
- RETURNS trigger
- LANGUAGE plpgsql
-AS $function$
-BEGIN
-    UPDATE label_intents SET other_payer = true WHERE intent_id = NEW.intent_id;
-    RETURN NULL;
-END $function$;
-
+-- internal/contract/shippable: Returns the date in a time zone, or in UTC if the zone is unknown.
 CREATE OR REPLACE FUNCTION public.local_date(moment timestamp with time zone, zone_name text)
  RETURNS text
  LANGUAGE plpgsql
@@ -2587,6 +2696,7 @@ EXCEPTION WHEN invalid_parameter_value THEN
     RETURN to_char(moment AT TIME ZONE 'UTC', 'YYYY-MM-DD');
 END $function$;
 
+-- internal/platform/derived: Marks orders and their labels for the derived tables.
 CREATE OR REPLACE FUNCTION public.mark_intents(intents uuid[])
  RETURNS void
  LANGUAGE plpgsql
@@ -2598,6 +2708,7 @@ BEGIN
     SELECT label_id, unnest('{unprinted_labels, unmanifested_labels}'::text[]) FROM labels WHERE intent_id = ANY (intents);
 END $function$;
 
+-- internal/platform/derived: Marks the changed labels for the derived tables that its arguments name.
 CREATE OR REPLACE FUNCTION public.mark_labels()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -2613,6 +2724,7 @@ BEGIN
     RETURN NULL;
 END $function$;
 
+-- internal/platform/derived: Marks the manifests of the changed rows for manifest_counts.
 CREATE OR REPLACE FUNCTION public.mark_manifests()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -2624,6 +2736,7 @@ BEGIN
     RETURN NULL;
 END $function$;
 
+-- internal/finance: Numbers a close after its month's last reopening.
 CREATE OR REPLACE FUNCTION public.number_month_close()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -2634,6 +2747,7 @@ BEGIN
 END
 $function$;
 
+-- internal/contract/shippable: Lists a parcel's other versions in the same direction, with their states.
 CREATE OR REPLACE FUNCTION public.other_versions(intent uuid, order_number bigint, order_name text, shop_name text, first_parcel bigint, parcels integer, version integer)
  RETURNS TABLE(intent_id uuid, label_id uuid, label_version integer, parcel_no integer, pieces smallint, state text, held boolean, confirmed boolean)
  LANGUAGE plpgsql
@@ -2673,6 +2787,7 @@ BEGIN
         AND label_version <> version AND state IS NOT NULL AND is_return(intent_id) = is_return(intent);
 END $function$;
 
+-- outbox/internal/accept: Returns the order whose parcels a new order would overlap, unless it may replace that order.
 CREATE OR REPLACE FUNCTION public.overlapping_intent(caller text, order_number bigint, order_name text, shop_name text, first_parcel bigint, parcels integer, version integer)
  RETURNS uuid
  LANGUAGE plpgsql
@@ -2701,6 +2816,7 @@ BEGIN
     );
 END $function$;
 
+-- outbox/internal/accept: Returns the advisory lock that serialises an order's checks for overlap.
 CREATE OR REPLACE FUNCTION public.parcel_lock(order_number bigint, order_name text)
  RETURNS integer
  LANGUAGE sql
@@ -2709,6 +2825,7 @@ AS $function$
     SELECT hashtext(coalesce(order_name, order_number::text)) & 63
 $function$;
 
+-- internal/contract/shippable: Locks a new label's earlier versions, and lets it inherit an operator's hold from them.
 CREATE OR REPLACE FUNCTION public.pass_hold()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -2727,6 +2844,7 @@ BEGIN
     RETURN NULL;
 END $function$;
 
+-- internal/contract/shippable: Returns the labels that an order takes the place of.
 CREATE OR REPLACE FUNCTION public.previous_labels(intent uuid)
  RETURNS uuid[]
  LANGUAGE plpgsql
@@ -2749,12 +2867,14 @@ BEGIN
     );
 END $function$;
 
+-- reconcile/invoice: Returns the form in which invoice, account and tracking numbers are compared.
 CREATE OR REPLACE FUNCTION public.reconcile_key(id text)
  RETURNS text
  LANGUAGE sql
  IMMUTABLE PARALLEL SAFE
 AS $function$ SELECT coalesce(nullif(ltrim(upper(replace(replace(replace(replace(id COLLATE "C", '-', ''), ' ', ''), '.', ''), ',', '')), '0'), ''), left(id, 1)) $function$;
 
+-- internal/platform/derived: Marks an order for the derived tables, and keeps unsuccessful_intents current.
 CREATE OR REPLACE FUNCTION public.record_intent_change()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -2773,6 +2893,7 @@ BEGIN
     RETURN NULL;
 END $function$;
 
+-- outbox/internal/query: Adds a label to label_changes.
 CREATE OR REPLACE FUNCTION public.record_label_change()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -2784,6 +2905,7 @@ BEGIN
     RETURN NULL;
 END $function$;
 
+-- internal/contract/shippable: Adds all of a parcel's labels to label_changes, and marks them for the derived tables.
 CREATE OR REPLACE FUNCTION public.record_parcel_change()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -2803,6 +2925,7 @@ BEGIN
     RETURN NULL;
 END $function$;
 
+-- internal/operations/storage: Queues a deletion in document_deletions instead of object_deletions.
 CREATE OR REPLACE FUNCTION public.redirect_object_deletion()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -2814,6 +2937,7 @@ BEGIN
 END
 $function$;
 
+-- outbox/internal/accept: Raises a unique violation if a new order repeats an archived one.
 CREATE OR REPLACE FUNCTION public.refuse_archived_duplicates()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -2831,14 +2955,7 @@ BEGIN
     RETURN NULL;
 END $function$;
 
-CREATE OR REPLACE FUNCTION public.refuse_missing_forms()
- RETURNS trigger
- LANGUAGE plpgsql
-AS $function$
-BEGIN
-    RAISE EXCEPTION 'label % has customs forms, which this worker cannot download: upgrade it', NEW.label_id;
-END $function$;
-
+-- outbox/internal/txn: Replaces an outdated worker's lease by a short one that it does not hold.
 CREATE OR REPLACE FUNCTION public.refuse_outdated_worker()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -2854,31 +2971,14 @@ BEGIN
     RETURN NEW;
 END $function$;
 
-CREATE OR REPLACE FUNCTION public.refuse_run_without_archive()
- RETURNS trigger
- LANGUAGE plpgsql
-AS $function$
-BEGIN
-    IF current_setting('waybill.reads_archive', true) IS DISTINCT FROM 'on' AND EXISTS (SELECT FROM archive_files) THEN
-        RAISE EXCEPTION 'history has been archived, and this program cannot read it: upgrade it';
-    END IF;
-    RETURN NULL;
-END $function$;
-
-CREATE OR REPLACE FUNCTION public.refuse_unknown_pieces()
- RETURNS trigger
- LANGUAGE plpgsql
-AS $function$
-BEGIN
-    RAISE EXCEPTION 'label % has several pieces, which this program does not know: upgrade it', NEW.label_id;
-END $function$;
-
+-- outbox/internal/recovery: Returns the time until which a worker of release 0.4 could buy.
 CREATE OR REPLACE FUNCTION public.release_0_4_retired_at()
  RETURNS timestamp with time zone
  LANGUAGE sql
  STABLE SECURITY DEFINER
 RETURN (SELECT m.applied_at FROM schema_migrations m WHERE (m.version = 75));
 
+-- internal/contract/shippable: Lets the parcel's latest live label inherit the hold of a later one that is being voided.
 CREATE OR REPLACE FUNCTION public.return_hold()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -2893,6 +2993,7 @@ BEGIN
     RETURN NULL;
 END $function$;
 
+-- outbox/internal/accept: Skips a new order's row if overlapping_intent finds another order.
 CREATE OR REPLACE FUNCTION public.skip_overlapping_intent()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -2912,6 +3013,7 @@ BEGIN
     RETURN NEW;
 END $function$;
 
+-- outbox/internal/recovery: Lists the skipped alternatives at which a call of release 0.4 may have been lost in a restore.
 CREATE OR REPLACE FUNCTION public.skipped_alternatives_to_check(intent uuid, lost_since timestamp with time zone)
  RETURNS json
  LANGUAGE plpgsql
@@ -2926,6 +3028,7 @@ BEGIN
     );
 END $function$;
 
+-- outbox/internal/void: Requests the void of a cancelled order's label.
 CREATE OR REPLACE FUNCTION public.void_cancelled_purchase()
  RETURNS trigger
  LANGUAGE plpgsql

@@ -25,7 +25,7 @@ var update = flag.Bool("update", false, "rewrite schema.sql")
 // TestSchemaFile checks that schema.sql shows the tables, views and functions that the migrations create.
 func TestSchemaFile(t *testing.T) {
 	t.Parallel()
-	got := dumpSchema(t)
+	got := keepComments(dumpSchema(t), testfile.Read(t, "schema.sql"))
 	if *update {
 		require.NoError(t, os.WriteFile("schema.sql", []byte(got), 0o644))
 	}
@@ -72,7 +72,8 @@ func dumpSchema(t *testing.T) string {
 	out, err := dump.Output()
 	require.NoError(t, err)
 	return strings.Join([]string{
-		"-- The schema that the migrations create, for reading only. Regenerate it with `make db/schema`.",
+		"-- The schema that the migrations create, for reading only. Regenerate it with `make db/schema`.\n" +
+			"-- The line above each object names the package that owns it, and says what it is for. Edit those lines here.",
 		"-- Tables, indexes and triggers\n\n" + tidy(string(out)),
 		"-- Views\n\n" + strings.Join(viewSources(t, query(viewNames)), "\n\n"),
 		"-- Functions\n\n" + strings.Join(query(functionDefinitions), "\n\n"),

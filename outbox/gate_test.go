@@ -123,12 +123,3 @@ func TestAnOldWorkerCannotKeepACancelledLabel(t *testing.T) {
 	require.NoError(t, b.work(id))
 	require.Equal(t, VoidRequested, b.label("fulfilment", b.intent(id).LabelID).VoidState)
 }
-
-func TestAnOldWorkerCannotDropCustomsForms(t *testing.T) {
-	t.Parallel()
-	b := setup(t, keyed)
-	b.bought()
-	b.exec(`UPDATE labels SET document_state = 'due', forms_due = true`)
-	_, err := b.db.Exec(t.Context(), `UPDATE labels SET document_state = 'stored'`)
-	require.ErrorContains(t, err, "has customs forms")
-}

@@ -260,10 +260,6 @@ func TestLinkedPiecesAreFetched(t *testing.T) {
 	_, err := b.box.PieceDocument(t.Context(), l.CallerID, l.ID, 2)
 	require.ErrorIs(t, err, ErrDocumentDue)
 
-	// This is what a worker of an earlier release would do.
-	_, err = b.db.Exec(t.Context(), `UPDATE labels SET document_state = 'stored'`)
-	require.ErrorContains(t, err, "several pieces")
-
 	b.fetchPieces(c, l.ID)
 	b.fetchPieces(c, l.ID)
 	b.requirePrintable(l)

@@ -130,7 +130,7 @@ func (s Store) RefreshIndex(ctx context.Context) (missingSince *time.Time, err e
 	return missingSince, err
 }
 
-// withIndexer excludes other indexers and the trigger clear_order_search, and saves the positions.
+// withIndexer excludes other indexers and the SQL function clear_search_row, and saves the positions.
 func (s Store) withIndexer(ctx context.Context, work func(*indexer) error) error {
 	return pgx.BeginTxFunc(ctx, s.DB, pgx.TxOptions{IsoLevel: pgx.ReadCommitted}, func(tx pgx.Tx) error {
 		x := indexer{tx: tx}

@@ -11,9 +11,6 @@ import (
 // Archived labels are in the view all_labels. Archived lines are loaded before any query that could select them, so an
 // evaluation has the same result as if nothing had been archived.
 
-// readsArchive tells the trigger on reconcile_runs that this program may save a result.
-const readsArchive = `SET LOCAL waybill.reads_archive = on`
-
 func (e *evaluation) openArchive(ctx context.Context) error {
 	if e.isolated {
 		return nil

@@ -20,7 +20,7 @@ const Actor = "reconcile"
 // person may have decided since the snapshot.
 func (e *evaluation) save(ctx context.Context, tx pgx.Tx) error {
 	e.tx = tx
-	err := e.exec(ctx, "locking findings", readsArchive, `ANALYZE staged_findings (finding_id), staged_settled`,
+	err := e.exec(ctx, "locking findings", `ANALYZE staged_findings (finding_id), staged_settled`,
 		`SELECT FROM findings WHERE carrier = @carrier AND state IN `+activeStates+` AND `+isExamined+` ORDER BY finding_id FOR UPDATE`)
 	if err != nil {
 		return err

@@ -92,9 +92,6 @@ func testOutdatedAPIRefusesArchivedOrders(t *testing.T, released string) {
 	}
 	require.Empty(t, s.query(`SELECT idem_key FROM label_intents UNION ALL SELECT idem_key FROM idempotency_keys`))
 	require.Equal(t, http.StatusAccepted, s.post(simKind.order(2)).status)
-	reconcile := s.command(released, "reconcile", "run", "--carrier", "sim", "--as-of", "2015-03-31", "--allow-empty", "--out", t.TempDir(), t.TempDir())
-	require.Error(t, reconcile.Run())
-	require.Empty(t, s.query(`SELECT carrier FROM reconcile_runs`), "its reconcile saves nothing")
 
 	s.upgrade()
 	require.Equal(t, first.body, s.post(simKind.order(1)).body)

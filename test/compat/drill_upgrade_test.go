@@ -135,7 +135,8 @@ func drillRollBack(t *testing.T, s *site) {
 func drillDirectUpgrade(t *testing.T, s *site) {
 	s.set("WAYBILL_LEASE", "120s") // The calls last as long as the migration.
 	s.set("WAYBILL_CARRIER_TIMEOUT", "90s")
-	s.restart(s.tree)
+	released := s.tree
+	s.restart(released)
 	oldAPI, oldWorker := s.running[0], s.running[1]
 	s.buy(simKind.order(1))
 	inFlight, cancelled := simKind.order(2), simKind.order(3)
@@ -165,7 +166,11 @@ func drillDirectUpgrade(t *testing.T, s *site) {
 	for o := range waiting {
 		s.awaitWaiting(o, "worker_outdated")
 	}
-	require.Contains(t, s.run(1, "waybill", "doctor"), "FAIL  processes: all workers are outdated")
+	failure := "FAIL  processes: all workers are outdated"
+	if !includes(t, released, "e30978c4") { // Its workers do not record themselves.
+		failure = "FAIL  waiting orders: orders are waiting, but no worker is connected"
+	}
+	require.Contains(t, s.run(1, "waybill", "doctor"), failure)
 	pendingAge := regexp.MustCompile(`(?m)^waybill_oldest_pending_seconds [1-9]`)
 	s.await("the metric of the alert LabelsWaiting rises", func() bool { return pendingAge.MatchString(s.get(oldWorker.AdminURL + "/metrics").body) })
 	require.Equal(t, ledger, s.ledger())

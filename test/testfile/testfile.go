@@ -26,6 +26,19 @@ func Read(t testing.TB, path string) string {
 	return string(content)
 }
 
+// Schema returns migrations/schema.sql, so that a test can compare a constant with its copy in SQL.
+func Schema(t testing.TB) string {
+	t.Helper()
+	dir, err := os.Getwd()
+	require.NoError(t, err)
+	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+		if _, err := os.Stat(filepath.Join(dir, "go.mod")); err == nil {
+			break
+		}
+	}
+	return Read(t, filepath.Join(dir, "migrations", "schema.sql"))
+}
+
 // Temp writes a file in a new temporary directory, and returns the file's path.
 func Temp(t testing.TB, name, content string) string {
 	t.Helper()

@@ -59,7 +59,7 @@ func reportProcesses(r *report, running fleet.Snapshot) {
 		fmt.Fprintf(r.out, "      %s %s on %s, since %s\n", p.Program, p.Version, p.Host, p.StartedAt.UTC().Format(time.RFC3339))
 	}
 	if running.EarlierAt != nil {
-		fmt.Fprintf(r.out, "      worker of %s with %s, last seen %s (it cannot buy labels, and may have stopped since)\n",
+		fmt.Fprintf(r.out, "      worker of %s with %s, last seen %s (it cannot buy labels)\n",
 			fleet.EarlierRelease, strings.Join(running.EarlierAccounts, ", "), running.EarlierAt.UTC().Format(time.RFC3339))
 	}
 }

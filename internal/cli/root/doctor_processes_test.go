@@ -49,7 +49,7 @@ func TestDoctorComparesProcesses(t *testing.T) {
 	require.Contains(t, doctor(), "FAIL  carriers.yaml: account b: the rename is ambiguous")
 
 	testdb.Exec(t, pool, `
-		INSERT INTO river_queue (name, updated_at) VALUES ('labels-a', now());
+		INSERT INTO processes (process_id, program, version, host, accounts, defaults, document_store) VALUES (gen_random_uuid(), 'worker', '', 'old', '{"a": {}}', '', '');
 		INSERT INTO unserved_accounts (carrier, removed) VALUES ('idle', true)`)
 	out := doctor()
 	require.Regexp(t, `warn  processes: version differs: [\d.]+ \(worker on .*\); an earlier release \(worker\)`, out)

@@ -45,8 +45,8 @@ type Account struct {
 type Snapshot struct {
 	Processes []Process
 
-	// EarlierAt is when an outdated worker last reported, or nil if none can be running. Such a worker may report only
-	// every ten minutes. It is not among Processes, and EarlierAccounts lists its accounts.
+	// EarlierAt is when an outdated worker last reported, or nil if none has in the last 20 seconds. Such a worker is
+	// not among Processes, and EarlierAccounts lists its accounts. Workers of 0.1 and 0.2 do not report.
 	EarlierAt       *time.Time
 	EarlierAccounts []string
 }

@@ -1,6 +1,8 @@
 package fleet
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -87,10 +89,18 @@ func TestVersions(t *testing.T) {
 	exec(`UPDATE processes SET seen_at = now() - interval '1 minute' WHERE version = 'v9'`)
 	require.Empty(t, disagreements(t, db), "a killed process expires")
 
-	exec(`INSERT INTO river_queue (name, updated_at) VALUES ('labels-a', now() - interval '9 minutes')`)
+	exec(`INSERT INTO river_queue (name, updated_at) VALUES ('labels-a', now())`)
+	require.Empty(t, disagreements(t, db), "every worker reports its queues")
+	exec(`INSERT INTO processes (process_id, program, version, host, accounts, defaults, document_store) VALUES (gen_random_uuid(), 'worker', '', 'old', '{"a": {}}', '', '')`)
 	require.Regexp(t, `^version: [\d.]+ \(api on .*\); an earlier release \(worker\)`, disagreements(t, db)[0])
-	exec(`UPDATE river_queue SET updated_at = now() - interval '12 minutes'`)
+	exec(`UPDATE processes SET seen_at = now() - interval '1 minute' WHERE host = 'old'`)
 	require.Empty(t, disagreements(t, db))
+}
+
+func TestHeartbeatLimitIsTheSameInSQL(t *testing.T) {
+	t.Parallel()
+	limit := fmt.Sprintf("seen_at > now() - interval '%.0f seconds'", (4 * beatEvery).Seconds())
+	require.Equal(t, 2, strings.Count(testfile.Schema(t), limit), "live_processes and earlier_release_accounts")
 }
 
 func TestAWorkerOfSchema49IsOutdated(t *testing.T) {

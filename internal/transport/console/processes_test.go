@@ -16,7 +16,7 @@ func TestOverviewShowsConfigurationProblems(t *testing.T) {
 		INSERT INTO processes (process_id, program, version, host, accounts, defaults, document_store, webhook_networks, release) VALUES
 			(gen_random_uuid(), 'api', 'v2', 'one', '{"sim": {"name": "sim", "settings": "x"}}', '', '', NULL, '0.7.0'),
 			(gen_random_uuid(), 'worker', 'v2', 'two', '{}', '', 'http://127.0.0.1/bucket', '{}', '0.7.0');
-		INSERT INTO river_queue (name, updated_at) VALUES ('labels-old', now());
+		INSERT INTO processes (process_id, program, version, host, accounts, defaults, document_store) VALUES (gen_random_uuid(), 'worker', '', 'old', '{"old": {}}', '', '');
 		INSERT INTO unserved_accounts (carrier, removed) VALUES ('sim', true)`)
 	page := v.get("/").body
 	for _, want := range []string{

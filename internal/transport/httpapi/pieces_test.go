@@ -86,7 +86,6 @@ func TestSettlingAndDownloadingPieces(t *testing.T) {
 	b.get(t, last).requireProblem(t, problem.DocumentPending)
 
 	b.sql(t, `
-		SET LOCAL waybill.worker_schema = 42;
 		UPDATE labels SET document_state = 'stored';
 		INSERT INTO label_documents (label_id, format, content) SELECT label_id, 'pdf', '%PDF 1' FROM labels;
 		INSERT INTO label_forms (label_id, file_no, kind, format, content) SELECT label_id, 1003, 'piece', 'pdf', '%PDF 3' FROM labels`)

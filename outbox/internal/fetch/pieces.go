@@ -82,9 +82,6 @@ func arrange(stored []piece, fetched []carrier.LabelPiece) ([]carrier.LabelPiece
 func (s *Store) savePieces(ctx context.Context, u update, fetched []carrier.LabelPiece) error {
 	s.Stage(ctx, u.files, txn.Timeout)
 	err := s.Txn.InTx(ctx, "document", func(ctx context.Context, tx pgx.Tx) error {
-		if _, err := tx.Exec(ctx, txn.DeclareSchema); err != nil {
-			return err
-		}
 		if err := save(ctx, tx, []update{u}); err != nil {
 			return err
 		}

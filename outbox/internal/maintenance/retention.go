@@ -144,14 +144,11 @@ func EraseOrder(ctx context.Context, runner txn.Runner, order query.Parcel, acto
 	return len(ids), err
 }
 
-// erase removes addresses, free text and documents, and triggers remove the metadata and the carrier's text. It keeps
-// what replays, duplicate detection and reconciliation need, and reports whether any intent had not been erased before.
+// erase removes addresses, free text and documents. Setting erased_at runs the SQL function erase_order, which clears all other tables.
+// What replays, duplicate detection and reconciliation need is kept. erase reports whether any intent had not been erased before.
 func erase(ctx context.Context, tx pgx.Tx, ids []uuid.UUID) (bool, error) {
 	if len(ids) == 0 {
 		return false, nil
-	}
-	if _, err := tx.Exec(ctx, txn.DeclareSchema); err != nil {
-		return false, err
 	}
 	tag, err := tx.Exec(ctx, `
 		WITH kept AS (

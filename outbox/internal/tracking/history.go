@@ -39,7 +39,7 @@ func merge(stored, fresh carrier.History) carrier.History {
 	return h.Limited()
 }
 
-// erase removes what an erased order must not keep, as the trigger erase_tracking_histories does.
+// erase removes what an erased order must not keep, as the SQL function erase_order does.
 func (all histories) erase() {
 	for _, h := range all {
 		for i := range h.Events {

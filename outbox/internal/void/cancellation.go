@@ -10,7 +10,6 @@ import (
 	"github.com/riverqueue/river"
 
 	"waybill/outbox/internal/events"
-	"waybill/outbox/internal/txn"
 )
 
 // isScanned is SQL that is true if the carrier has scanned a label l. byCancellation is true while the label waits for a void
@@ -30,9 +29,6 @@ const Spared = `(l.void_state = 'refused' AND l.void_code = '` + string(Scanned)
 // Spare ends the cancellation of a parcel that has already left, without asking the carrier. The void counts as refused, because
 // callers wait for that state or its event. The transaction must have locked the label.
 func Spare(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx], labelID, intentID uuid.UUID) error {
-	if _, err := tx.Exec(ctx, txn.DeclareSchema); err != nil {
-		return err
-	}
 	if _, err := tx.Exec(ctx, `
 		WITH refused AS (
 			UPDATE labels

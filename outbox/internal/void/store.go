@@ -122,9 +122,6 @@ var eventTypes = map[string]string{Voided: EventVoided, Refused: EventRefused, I
 func (s store) record(ctx context.Context, p *pending, state, reason string, result carrier.VoidResult) error {
 	code, message := carrier.Sanitise(result.Code), carrier.Sanitise(result.Message)
 	err := s.txn.InTx(ctx, "void", func(ctx context.Context, tx pgx.Tx) error {
-		if _, err := tx.Exec(ctx, txn.DeclareSchema); err != nil {
-			return err
-		}
 		tag, err := tx.Exec(ctx, `
 			UPDATE labels
 			SET void_state = $2, void_code = $3, void_message = $4, void_failures = 0, revision = revision + 1,
