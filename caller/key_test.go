@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"waybill/test/testfile"
 )
 
 func TestKey(t *testing.T) {
@@ -127,4 +129,11 @@ func TestParseScopes(t *testing.T) {
 	require.ErrorContains(t, err, `unknown scope "root"`)
 	_, err = ParseScopes([]string{""})
 	require.Error(t, err)
+}
+
+func TestFormatsAreTheSameInSQL(t *testing.T) {
+	t.Parallel()
+	schema := testfile.Schema(t)
+	require.Contains(t, schema, "caller_id ~ '"+callerName.String()+"'")
+	require.Contains(t, schema, fmt.Sprintf("key_id ~ '^[0-9A-Za-z]{%d}$'", idLen))
 }

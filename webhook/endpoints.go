@@ -61,13 +61,15 @@ type Endpoint struct {
 	Due        int // events waiting for delivery
 }
 
+const maxURL = 2000
+
 // CheckURL validates an endpoint's URL. It requires HTTPS, except for loopback addresses. Whether the host's address is
 // allowed is checked on delivery, because a name may resolve differently by then.
 func CheckURL(text string) error {
 	u, err := url.Parse(text)
 	switch {
-	case err != nil, u.Host == "", len(text) > 2000:
-		return errors.New("an endpoint's URL is like https://orders.example.com/waybill, of at most 2000 characters")
+	case err != nil, u.Host == "", len(text) > maxURL:
+		return fmt.Errorf("an endpoint's URL is like https://orders.example.com/waybill, of at most %d characters", maxURL)
 	case u.User != nil, u.Fragment != "":
 		return errors.New("an endpoint's URL has neither a user nor a fragment: events are signed, which proves more than a password")
 	case u.Scheme == "https", u.Scheme == "http" && isLoopback(u.Hostname()):

@@ -2,6 +2,7 @@ package webhook
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"regexp"
 	"strings"
@@ -13,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/outbox"
+	"waybill/test/testfile"
 )
 
 var itsPort = regexp.MustCompile(`:(\d+)/`)
@@ -53,19 +55,19 @@ func TestEndpoints(t *testing.T) {
 func TestCheckURL(t *testing.T) {
 	t.Parallel()
 	for url, ok := range map[string]bool{
-		"https://orders.example.com/waybill?x=1":           true,
-		"https://10.20.0.1:8443/":                          true, // whether it may be called is decided then
-		"http://127.0.0.1:8000/":                           true,
-		"http://localhost/":                                true,
-		"http://[::1]:80/":                                 true,
-		"http://orders.example.com/":                       false,
-		"http://localhost.example.com/":                    false,
-		"https://user:pass@example.com/":                   false,
-		"https://example.com/#here":                        false,
-		"ftp://example.com/":                               false,
-		"orders.example.com":                               false,
-		"https:///path":                                    false,
-		"":                                                 false,
+		"https://orders.example.com/waybill?x=1": true,
+		"https://10.20.0.1:8443/":                true, // whether it may be called is decided then
+		"http://127.0.0.1:8000/":                 true,
+		"http://localhost/":                      true,
+		"http://[::1]:80/":                       true,
+		"http://orders.example.com/":             false,
+		"http://localhost.example.com/":          false,
+		"https://user:pass@example.com/":         false,
+		"https://example.com/#here":              false,
+		"ftp://example.com/":                     false,
+		"orders.example.com":                     false,
+		"https:///path":                          false,
+		"":                                       false,
 		"https://example.com/" + strings.Repeat("x", 2000): false,
 	} {
 		require.Equal(t, ok, CheckURL(url) == nil, url)
@@ -174,4 +176,9 @@ func TestEndpointChangesAreAudited(t *testing.T) {
 		SELECT array_agg(concat_ws('|', actor, action, subject, reason) ORDER BY entry_id) FROM audit_log`).Scan(&entries))
 	rest := "|" + id.String() + "|Caller fulfilment, host orders.example.com"
 	require.Equal(t, []string{"ada|webhook.create" + rest, "ada|webhook.rotate" + rest, "ada|webhook.disable" + rest, "ada|webhook.enable" + rest}, entries)
+}
+
+func TestURLLimitIsTheSameInSQL(t *testing.T) {
+	t.Parallel()
+	require.Contains(t, testfile.Schema(t), fmt.Sprintf("(length(url) <= %d)", maxURL))
 }

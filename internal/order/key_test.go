@@ -1,12 +1,15 @@
 package order
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"waybill/internal/contract/problem"
+	"waybill/internal/contract/strictjson"
+	"waybill/test/testfile"
 )
 
 func TestIdempotencyKey(t *testing.T) {
@@ -87,3 +90,23 @@ func FuzzIdempotencyKey(f *testing.F) {
 }
 
 const visible = "!\"#$%&'()*+,-./0123456789:;<=>?@ABCDEFGHIJKLMNOPQRSTUVWXYZ[\\]^_`abcdefghijklmnopqrstuvwxyz{|}~"
+
+func TestLimitsAreTheSameInSQL(t *testing.T) {
+	t.Parallel()
+	schema := testfile.Schema(t)
+	for column, limit := range map[string]int{"idem_key": maxKeyLen, "note": maxNote, "custom_reference": maxCustomReference} {
+		require.Contains(t, schema, fmt.Sprintf("(length(%s) <= %d)", column, limit))
+	}
+}
+
+func TestReasonsToSkipAreTheSameInSQL(t *testing.T) {
+	t.Parallel()
+	var reasons []string
+	for _, pointer := range []string{"/billing", "/packaging", "/weight_g"} {
+		var problems strictjson.Errors
+		problems.Add(pointer, "is not offered")
+		reason, _ := skipReason(problems)
+		reasons = append(reasons, reason)
+	}
+	require.Contains(t, testfile.Schema(t), "c.reason IN ('"+strings.Join(reasons, "', '")+"')")
+}

@@ -61,8 +61,12 @@ func newClaims(to *files, p Parameters) *claims {
 // isClaim reports whether a finding's held amount is ready to send to the carrier. Errors that Waybill's
 // records prove are ready at once, and all other charges once a person has marked them as disputed.
 func isClaim(f reconcile.Finding) bool {
-	proved := f.ReviewGroup() == reconcile.BillingErrors && f.Kind != reconcile.PossibleDuplicateLine && !f.Provisional
-	return holdsLines(f) && ourLabelAdvice[f.Why] == "" && (proved || f.State == reconcile.Disputed)
+	return holdsLines(f) && ourLabelAdvice[f.Why] == "" && (isProved(f) || f.State == reconcile.Disputed)
+}
+
+// isProved has the same rule as the SQL condition moot.Proved.
+func isProved(f reconcile.Finding) bool {
+	return f.ReviewGroup() == reconcile.BillingErrors && f.Kind != reconcile.PossibleDuplicateLine && !f.Provisional
 }
 
 func holdsLines(f reconcile.Finding) bool { return f.Held() > 0 && f.Held() != reconcile.HoldAll }

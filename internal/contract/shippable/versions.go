@@ -1,6 +1,10 @@
 package shippable
 
-import "fmt"
+import (
+	"fmt"
+
+	"waybill/carrier"
+)
 
 // Versions returns a FROM item v with the other versions of a parcel. It has the columns of the database function other_versions,
 // and later. The state of a version with a label is live or withdrawn, and that of any other is buying, cancelled or failed.
@@ -17,7 +21,8 @@ func overVersions(l, aggregate string) string {
 		WHEN %[1]s.order_id IS NOT NULL THEN EXISTS (%[4]s AND n.order_id = %[1]s.order_id OFFSET 0)
 		ELSE EXISTS (%[4]s AND n.order_text = %[1]s.order_text AND n.shop = %[1]s.shop OFFSET 0)
 	END)`, l, aggregate, Versions(l),
-		`SELECT FROM label_intents AS n WHERE n.label_version > 1 AND n.parcel_no BETWEEN `+l+`.parcel_no - 39 AND `+l+`.parcel_no::bigint + 39`)
+		fmt.Sprintf(`SELECT FROM label_intents AS n WHERE n.label_version > 1 AND n.parcel_no BETWEEN %[1]s.parcel_no - %[2]d AND %[1]s.parcel_no::bigint + %[2]d`,
+			l, carrier.MaxPieces-1))
 }
 
 // AnyVersion returns the SQL condition that one of the [Versions] v meets a condition.

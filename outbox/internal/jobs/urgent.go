@@ -4,11 +4,9 @@ import (
 	"context"
 	"fmt"
 
+	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/txn"
 )
-
-// urgentPriority is the priority of the orders whose caller is waiting. Released bulk purchases have the next one.
-const urgentPriority = 1
 
 // CountUrgent counts the jobs at the head of a queue that must not wait, up to limit. Those are the orders whose caller is
 // waiting, and the purchases that the dispatcher has released to the [Front].
@@ -24,7 +22,7 @@ func CountUrgent(ctx context.Context, runner txn.Runner, queue string, limit int
 			UNION ALL
 			(SELECT FROM river_job WHERE state = 'available' AND queue = $1 AND priority = $2::smallint + 1 AND scheduled_at = $3
 				ORDER BY id LIMIT $4)
-		) AS urgent`, queue, urgentPriority, Front, limit).Scan(&n)
+		) AS urgent`, queue, int16(policy.High), Front, limit).Scan(&n)
 	if err != nil {
 		return 0, fmt.Errorf("looking for urgent jobs: %w", err)
 	}

@@ -1,12 +1,16 @@
 package tracking
 
 import (
+	"encoding/json/v2"
+	"maps"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/test/testfile"
 )
 
 func TestStatusOfPieces(t *testing.T) {
@@ -50,4 +54,25 @@ func TestDeliveryRequestsGrowThroughTheDay(t *testing.T) {
 	for hour, want := range map[int]int{0: 100, 11: 1200, 23: 2400} {
 		require.Equal(t, want, s.deliveryRequests(time.Date(2027, 3, 1, hour, 30, 0, 0, time.UTC)))
 	}
+}
+
+func TestErasedFieldsAreTheSameInSQL(t *testing.T) {
+	t.Parallel()
+	fields := func(e carrier.Event) map[string]any {
+		text, err := json.Marshal(e)
+		require.NoError(t, err)
+		var decoded map[string]any
+		require.NoError(t, json.Unmarshal(text, &decoded))
+		return decoded
+	}
+	event := carrier.Event{Kind: carrier.EventOther, At: time.Unix(1, 0), Local: true, Code: "X", Description: "At the door", Location: "Reno"}
+	all := histories{{Events: []carrier.Event{event}}}
+	all.erase()
+	removed, kept := "event", fields(all[0].Events[0])
+	for _, name := range slices.Sorted(maps.Keys(fields(event))) {
+		if kept[name] == nil {
+			removed += " - '" + name + "'"
+		}
+	}
+	require.Contains(t, testfile.Schema(t), "jsonb_agg("+removed+" ORDER BY")
 }
