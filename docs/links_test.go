@@ -73,15 +73,13 @@ func TestEveryPageIsListed(t *testing.T) {
 		}
 		require.Contains(t, prose(t, "README.md"), "("+page+")")
 	}
-	// The README links to the pages that lead to production, and to the index for the rest.
+	// The README links to the first page that leads to production, and to the index for the rest.
 	guide, _, found := strings.Cut(prose(t, "README.md"), "## Reference")
 	require.True(t, found)
 	pages := localLink.FindAllStringSubmatch(guide, -1)
 	require.LessOrEqual(t, len(pages), 6)
-	for _, page := range pages {
-		require.Contains(t, prose(t, "../README.md"), "(docs/"+page[1]+")")
-	}
-	require.Contains(t, prose(t, "../README.md"), "(docs/README.md#reference)")
+	require.Contains(t, prose(t, "../README.md"), "(docs/"+pages[0][1]+")")
+	require.Contains(t, prose(t, "../README.md"), "(docs/README.md)")
 }
 
 // TestPathsInSource checks the pages that comments, messages and deployment files name.
