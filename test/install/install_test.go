@@ -1,7 +1,11 @@
 //go:build install
 
 // Package install tests Waybill as a new user gets it. TestInstalled builds from a clone, so it sees
-// committed code only. Run it with "make test-install".
+// committed code only. Run it with "make test-install", which needs Node.js 20.19 or later.
+//
+// It runs the bash, ts and python blocks of the README, the introductory pages and the integrators' pages, in both Bash and
+// zsh. Put no comment in a command, because an interactive zsh reads it as arguments. Each line of a text block must appear
+// in the output, where … matches any text. As root, it also runs the demo as nobody with Postgres hidden, to check the set-up.
 package install
 
 import (
@@ -68,7 +72,7 @@ func TestInstalled(t *testing.T) {
 			require.Equal(t, "migrate\n", shell(t, dir, `. run/env; . "$1/share/bash-completion/completions/waybill"
 				COMP_WORDS=(waybill mi) COMP_CWORD=1; _waybill waybill mi; echo "${COMPREPLY[@]}"`, prefix))
 			if method == "source" {
-				testClients(t, dir)
+				testClients(t, dir, repository)
 			}
 			// The API guide says how to follow it without an installation.
 			examples := codeBlocks(t, readPage(t, "docs/integrators/api.md"), "bash")[1:]
@@ -93,8 +97,8 @@ func requireShown(t *testing.T, page, out string) {
 	}
 }
 
-// testClients lints the contract, buys with a generated TypeScript client, and replays from Python.
-func testClients(t *testing.T, dir string) {
+// testClients lints the contract, buys with a generated TypeScript client, and replays from Python and from Go.
+func testClients(t *testing.T, dir, repository string) {
 	t.Helper()
 	require.NoError(t, os.CopyFS(dir, os.DirFS("testdata")))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "buy.ts"), []byte(blocks(t, "docs/integrators/clients.md", "ts")), 0o600))
@@ -107,6 +111,14 @@ func testClients(t *testing.T, dir string) {
 	bought := shell(t, dir, `. run/env; node --no-warnings buy.js`)
 	require.Regexp(t, `^bought: SIM`, bought)
 	require.Equal(t, bought, shell(t, dir, `. run/env; python3 -c "$1"`, blocks(t, "docs/integrators/clients.md", "python")))
+
+	recipe := codeBlocks(t, readPage(t, "docs/integrators/clients.md"), "sh")[0]
+	shell(t, dir, `mkdir fulfilment; cd fulfilment; cp "$1/client/example/main.go" .
+		printf 'module example.com/fulfilment\n\ngo 1.21\n' > go.mod
+		`+strings.ReplaceAll(recipe, "PATH_TO_THIS_REPOSITORY", `"$1"`)+`go build`, repository)
+	require.Equal(t, bought, shell(t, dir, `. run/env; fulfilment/fulfilment`))
+	version := regexp.MustCompile(`(?m)^go (\S+)$`).FindStringSubmatch(readFile(t, filepath.Join(dir, "fulfilment", "go.mod")))
+	require.Contains(t, readPage(t, "docs/integrators/clients.md"), "`go` version to "+version[1]+".")
 }
 
 // startRun keeps "waybill run" running on free ports until the test ends, and returns the guide that it prints.
