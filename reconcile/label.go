@@ -8,6 +8,21 @@
 // It promises that every line lands in exactly one bucket, so that an invoice's buckets add up to
 // the total it states, to the cent, or the invoice is reported. Every line also posts to one
 // [Balance], from which all holds, claims and accruals follow. See [Rules.Judge].
+//
+// Design decisions:
+//
+//   - One allowance covers a parcel's total, because carriers print the same correction under different names and on different invoices.
+//     Invoices use it in date order, so a later one never reopens a paid one.
+//   - Approved differences are judged again for the whole invoice, because an allowance alone would pass a 20% overcharge on every
+//     parcel.
+//   - Findings take their amounts from the balance, after credits are applied. Holds, claims and journals add up findings, so they agree.
+//   - A credit stays on the invoice that prints it, as on the carrier's statement. pay and hold therefore still add up to each total, and
+//     to_pay offsets negative invoices across the account.
+//   - Credits are open items. Each cent is allocated once, and automatically only if the match is clear, because a wrong guess releases a
+//     charge that is still owed back.
+//   - Of two conflicting versions of an invoice, the cheaper counts until someone chooses.
+//   - A label price of 0 counts as unknown, because release 0.1 stored FedEx labels that way.
+//   - A write-off is an acknowledged finding with a date, because released clients know only the existing states.
 package reconcile
 
 import (

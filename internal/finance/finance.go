@@ -3,6 +3,18 @@
 // and the API all call. Requests may name an account by its current or a former name.
 //
 // Payments and closed months are append-only. Errors caused by a request wrap those of package store.
+//
+// Design decisions:
+//
+//   - A withheld amount that has been paid is not a credit. The carrier has granted nothing yet, so deducting it would underpay the next
+//     invoice.
+//   - A payment or a close fixes the allocations that it relies on, so that a later file or decision cannot reopen a settled invoice.
+//   - Withholding a whole invoice does not remove its cost, because it only delays the payment.
+//   - The checklist warns and never blocks, so that scripts keep working. The latest month can be reopened instead, and its earlier
+//     journal is kept.
+//   - A journal is the difference between two cumulative positions. Any late fact becomes an adjustment without a rule of its own.
+//   - Decisions are not dated, except the write-off of an accrual. Finance reviews a month's findings in the days after it, before
+//     closing.
 package finance
 
 import (

@@ -7,7 +7,9 @@
 // records, and saves the result (save.go). It also reads the accounts that share its invoices (partners.go).
 //
 // An incremental evaluation examines the invoices that changed (changed.go), and carries the other results over from
-// a checkpoint. These include the amounts of the books (carry.go).
+// a checkpoint. These include the amounts of the books (carry.go). A close builds on the latest checkpoint, and examines what
+// has happened since the month began, what is still open, and the credits that people have allocated. An evaluation is full if the
+// stored results do not add up, or if a closing month's orders are already archived.
 package evaluate
 
 import (

@@ -1,5 +1,7 @@
 // Package store keeps reconciliation's data in Postgres. It saves ingested files, lists findings,
 // invoices and runs, and records people's decisions. Package evaluate computes the findings.
+//
+// Invoice lines have no foreign keys. Postgres would check them for every imported line, and only reconciliation writes these tables.
 package store
 
 import (

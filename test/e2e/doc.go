@@ -1,4 +1,10 @@
-// Package e2e proves the service from outside: its tests start the programs as an operator would,
-// kill, stop, freeze and restart them under load, and then ask a witness that shares no code with
-// them, the carrier's ledger, what was really bought. It holds nothing but tests.
+// Package e2e starts the real programs, kills, freezes and restarts them under load, and then compares Waybill's records
+// with the simulated carrier's ledger. It has only tests.
+//
+// "make chaos" also damages connections, empties the job table and steps the database's clock. Porcupine then checks that the
+// clients' history is linearisable. While faults continue, the test resumes an account that is down, so that purchases keep
+// meeting them. Afterwards, the account must recover by itself. Results are in run/chaos.
+//
+// SEED=7 repeats a fault plan, and WORLD=1 uses the real adapters. LOAD=10 has ten times the clients and a tenth of the
+// faults, so that faults meet full batches.
 package e2e

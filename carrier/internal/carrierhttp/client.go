@@ -1,6 +1,3 @@
-// Package carrierhttp is what the adapters of HTTP carriers share: a purchase that goes out at most
-// once, answers of bounded size, and words that are fit to be kept. It knows no carrier and judges
-// no answer.
 package carrierhttp
 
 import (

@@ -7,6 +7,16 @@
 // proxy's 502 or a 401 then also stops a purchase before it can be in doubt. A mismatch counts as bad credentials, because
 // it needs the same handling. The last valid declaration is stored, so that an API that restarts during the connector's
 // outage still accepts its orders.
+//
+// Design decisions:
+//
+//   - A connector's class comes from carriers.yaml, not from its declaration. A deployment of the connector can then never permit a
+//     repeat that an operator has not approved. If the declaration promises less than the file relies on, the account is held, because a
+//     repeat or a lookup would no longer be safe.
+//   - An HTTP status never proves that a connector sold nothing. A connector can easily pass on the carrier's 429 from a step after the
+//     sale, so only the field outcome counts.
+//   - The protocol has no two-step purchase and no search. A connector can do both steps in one request, and a search would give every
+//     author a way to confuse a miss with proof.
 package protocol
 
 import (

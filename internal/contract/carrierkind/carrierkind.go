@@ -1,5 +1,7 @@
 // Package carrierkind describes each kind of account in carriers.yaml: the defaults of an entry, and the values
 // that only the account's owner can supply.
+//
+// A default class or timing is always the safe one, because a wrong guess could buy a label twice.
 package carrierkind
 
 import (

@@ -58,7 +58,7 @@ var explanations = map[Code]Explanation{
 	},
 	RequestInProgress: {
 		"Waybill has already stored an order with this idempotency key, and has not finished buying its label. " +
-			"If the order is waiting, `reason` says why, such as `paused` or `carrier_down`. After a failed call, `carrier_message` has the error.",
+			"If the order is waiting, `reason` says why, such as `paused` or `carrier_down`. If the carrier has responded with an error, `carrier_message` has its text.",
 		"Wait for `Retry-After` seconds and send the same request again. Add `Prefer: wait=20` to receive the label as soon as it is bought.",
 	},
 	PurchaseInDoubt: {

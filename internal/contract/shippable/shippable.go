@@ -13,6 +13,13 @@
 // A label needs a confirmation if a stop of its parcel has ended without a supervisor's action. See [ConfirmationsOf].
 //
 // The functions that return SQL take the name of a row of labels. [Versions], [AnyVersion] and [CancelledBy] also take an intent.
+//
+// Design decisions:
+//
+//   - A void is not a cancellation. A caller may ship a label that it could not refund, and cancelled_by tells programs not to order the
+//     next version. A refused void therefore only keeps the label out of waves.
+//   - An operator's cancellation stops earlier labels without voiding them. Without tracking, Waybill cannot know whether an earlier
+//     label has already shipped.
 package shippable
 
 import (

@@ -3,6 +3,8 @@
 // All stored work and state belong to the id, which is normally the account's first name. A process maps
 // its configured names to ids when it starts. A rename therefore moves no rows, and processes with the old
 // and the new name share one queue, one pause and one spend limit.
+//
+// Moving the rows instead would rewrite every label, and change the ids of findings.
 package accountid
 
 import (

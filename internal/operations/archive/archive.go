@@ -4,6 +4,14 @@
 // Postgres keeps a compact record of each archived order, and the list of files. Readers do not query the files
 // themselves. They bring the rows that they need back into one statement ([View]) or one transaction ([Lines]), where
 // the SQL that serves recent history serves them too.
+//
+// Design decisions:
+//
+//   - An archived order is immutable, and the period is at least 90 days. No void is sent after that age, so nothing of value is refused,
+//     and no row has to be archived twice.
+//   - Invoice lines are not summarised. A late credit, a withdrawal or a changed rule can need any line. The price is that a full
+//     evaluation reads the archive.
+//   - Decisions stay in carrier_calls. They are part of the audit log, and name people.
 package archive
 
 import (

@@ -3,6 +3,9 @@
 // A connection keeps a statement's plan until the table is next analysed. While a table is small, reading all of it is
 // the cheapest plan, and a wave of orders then makes each execution read the whole backlog. Postgres can read a whole table
 // in two ways. [Settings] rules out a sequential scan, and [Match] rules out a scan of a whole index.
+//
+// A list samples its indexes and reads the sparsest, because statistics may be stale. A list with several filters costs at most what its
+// rarest filter matches.
 package bykey
 
 import (

@@ -6,6 +6,8 @@
 //
 // A request or a task gets its class from [With], and then holds a slot only while it has a connection. An operation can
 // also hold a slot throughout, with [Limiter.Acquire].
+//
+// A separate pool for each kind of work would not fit a server with 25 connections.
 package connlimit
 
 import (

@@ -1,5 +1,7 @@
 // Package monitor makes failures of background work visible. A gauge disappears when it is not refreshed, a periodic task
 // exports how overdue it is, and the log reports changes of state instead of every failure.
+//
+// A timestamp beside a stale gauge would protect only the queries that read the timestamp, and NaN would spoil a sum over processes.
 package monitor
 
 import (

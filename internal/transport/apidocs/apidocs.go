@@ -1,5 +1,8 @@
 // Package apidocs serves the pages that explain the HTTP API: the home page, the reference and the error codes.
 // The pages need no API key and load nothing from another origin.
+//
+// A vendored Scalar renders /docs, because Swagger UI hides field descriptions behind clicks. tasks.json groups the operations, because
+// changing the tags would rename the classes of generated clients.
 package apidocs
 
 import (

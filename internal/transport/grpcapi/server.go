@@ -1,5 +1,8 @@
 // Package grpcapi serves waybill.v1.LabelService over gRPC, gRPC-Web and Connect. It converts an order to the
 // JSON of the HTTP API, so that package order validates and fingerprints both alike. It has no business rules.
+//
+// gRPC has its own listener, so that the HTTP API and the console stay on HTTP/1.1. An order that has ended is never UNAVAILABLE, because
+// clients would retry it in vain. Storing an order outlasts its call, so that a short deadline still makes progress.
 package grpcapi
 
 import (

@@ -1,5 +1,9 @@
 // Package accept is the API's side of the outbox. It commits each new order with its idempotency key and its job,
 // returns the saved response to a repeat, and lets a request wait for its result. It never calls a carrier.
+//
+// The number of pieces is a column of the intent, because it is part of the parcel's identity. The trigger label_intents_overlap checks
+// that identity on insertion, also for an API of an earlier release. Parcel numbers are consecutive, so the first label of an order's
+// first parcel can skip the check.
 package accept
 
 import (

@@ -1,4 +1,6 @@
 // Package admission limits the work that callers can queue for the database.
+//
+// Admission is bounded by time, not queue length. A long queue makes clients time out and retry, which worsens an overload.
 package admission
 
 import (

@@ -16,7 +16,8 @@ func (a Account) creditLife() time.Duration {
 }
 
 // credits spare a healthy account the two transactions of a counted purchase. Each sale lets one new purchase of the same
-// process take its place, as an acknowledgement does in TCP. When sales stop, so do these purchases.
+// process take its place, as an acknowledgement does in TCP. When sales stop, so do these purchases. Until then, the purchases
+// in flight can exceed the concurrency limit by the unused sales of one creditLife. A busy keyed or lookup account needs no credits.
 type credits struct {
 	mu     sync.Mutex
 	earned []time.Time

@@ -14,6 +14,14 @@
 // apply the result of the parking run to the next run. A round runs when a timer or a response frees capacity, and at least
 // once a second. It also wakes a ticket at its wake_at, for a deadline or a cancellation, and when another choice of its
 // route becomes better. A round in which nothing can change takes no lock and writes nothing.
+//
+// Design decisions:
+//
+//   - All purchases start in one queue, with a share of workers per carrier. Overflow is parked and released into the carrier's own
+//     queue, so a hanging carrier delays no other. With one carrier, released orders go to the front of the shared queue; behind a
+//     backlog, their permits would stay unused.
+//   - Purchases yield to accepting by fetching fewer jobs. Without any limit, a peak on two cores has about half of its orders refused.
+//     Parking the jobs would cost more writes than it saves. The signal is a sequence, which takes no lock and leaves no dead rows.
 package dispatch
 
 import (

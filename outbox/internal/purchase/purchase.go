@@ -3,6 +3,13 @@
 //
 // Package dispatch decides when a request may go, package machine whether it is safe, and package intent stores
 // each step. No transaction is open while a carrier is called, and no carrier is known by name.
+//
+// Design decisions:
+//
+//   - A batch waits by urgency. Most of a transaction's cost does not depend on its size, so bulk purchases wait up to 100 ms to share
+//     one. A packer's order ends that wait, and so does a blind account's label, which a crash would lose.
+//   - When a lookup proves that nothing was sold, the worker buys under the same lease. If the account has no budget for that, the call
+//     is closed first, so that the proof cannot go stale in the queue.
 package purchase
 
 import (

@@ -1,5 +1,8 @@
 // Package query reads intents and labels. Methods that take a caller never return another caller's
 // rows. Those named Any or All are for operators.
+//
+// changed_from reads a log of changes beside the index of purchases. A column on labels would add an index to every purchase, and an
+// order would have to lock its earlier labels when it is accepted.
 package query
 
 import (

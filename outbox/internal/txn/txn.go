@@ -4,6 +4,13 @@
 // Every commit sets a sequence, because Postgres flushes and waits for standbys only if the transaction wrote WAL. Hardened
 // databases revoke the alternative, pg_logical_emit_message. A COMMIT that succeeds with a warning counts as unknown,
 // because it may have skipped the standby.
+//
+// Design decisions:
+//
+//   - The notification of workers is a separate round trip, after the commit. Postgres sends notifications under one lock, so an API that
+//     sent one with its COMMIT would wait for other processes' commits.
+//   - An outdated worker gets a held lease instead of an error. It then waits and retries as for any held lease, without using up
+//     its job's attempts. The lease's token also gives the order its waiting reason.
 package txn
 
 import (

@@ -12,6 +12,21 @@
 //   - Doubt above zero narrows the window to the rest of the doubt budget.
 //
 // [Account.InOutage] blocks nothing. It raises the alert, and starts the probes.
+//
+// Design decisions:
+//
+//   - The doubt budget is a leaky bucket, not a count of open reviews. At 400 labels a second, a fixed count would stop a healthy account
+//     whenever its operator took a break. An account over its budget is reported as carrier_down, so callers and alerts need no new
+//     state.
+//   - An idle blind account starts with half of its doubt budget. If one wave could use all of it, no trial would fit into the first
+//     hour, and a short outage would send orders to a dearer account for that long.
+//   - An order's last chargeable call waits for evidence, even beyond the five-minute backoff. Three calls cannot test an account for
+//     hours, and a caller can end a wait but cannot undo a failure.
+//   - With the default budget of 10, five orders in doubt trip the breaker. The budget refills, so trials send about 20 more orders to
+//     review in the first hour, and 14 in each further hour. Each further service, destination or caller whose orders fail can add about
+//     ten.
+//   - Orders are told apart by service, destination and caller. If five orders in doubt have none of those in common, they trip the whole
+//     account, whose other orders then wait up to five minutes for a trial.
 package policy
 
 import "time"
