@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"waybill/test/testfile"
@@ -41,16 +40,14 @@ func TestEveryObjectHasAnOwnerAndAPurpose(t *testing.T) {
 	for _, object := range objects {
 		kind, name := object[3], object[4]
 		m := comment.FindStringSubmatch(object[1])
-		if !assert.NotNil(t, m, `write "-- PACKAGE: One sentence." above %s %s in schema.sql`, kind, name) {
-			continue
-		}
+		require.NotNil(t, m, `write "-- PACKAGE: One sentence." above %s %s in schema.sql`, kind, name)
 		owner, sentence := m[1], m[2]
 		files, err := filepath.Glob(filepath.Join("..", owner, "*.go"))
 		require.NoError(t, err)
-		assert.NotEmpty(t, files, "the owner of %s is not a package", name)
-		assert.NotContains(t, sentence, ". ", "%s needs only one sentence", name)
+		require.NotEmpty(t, files, "the owner of %s is not a package", name)
+		require.NotContains(t, sentence, ". ", "%s needs only one sentence", name)
 		if kind == "TRIGGER" && !slices.Contains(decidingTriggers, name) {
-			assert.Regexp(t, `^(Marks|Enforces|Covers) `, sentence, "say what kind of trigger %s is", name)
+			require.Regexp(t, `^(Marks|Enforces|Covers) `, sentence, "say what kind of trigger %s is", name)
 		}
 	}
 }

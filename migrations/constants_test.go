@@ -6,7 +6,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"waybill/caller"
@@ -47,7 +46,7 @@ func TestConstantsAreTheSameInSQL(t *testing.T) {
 		array(reconcile.Error, reconcile.Warning, reconcile.Info),
 		array(reconcile.New, reconcile.Open, reconcile.Acknowledged, reconcile.Disputed, reconcile.CreditedBack, reconcile.Cleared),
 	} {
-		assert.True(t, strings.Contains(schema, want), "schema.sql lacks %s", want) //nolint:testifylint // Contains would print the schema.
+		require.Positive(t, strings.Count(schema, want), "schema.sql lacks %s", want)
 	}
 }
 

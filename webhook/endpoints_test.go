@@ -55,19 +55,19 @@ func TestEndpoints(t *testing.T) {
 func TestCheckURL(t *testing.T) {
 	t.Parallel()
 	for url, ok := range map[string]bool{
-		"https://orders.example.com/waybill?x=1": true,
-		"https://10.20.0.1:8443/":                true, // whether it may be called is decided then
-		"http://127.0.0.1:8000/":                 true,
-		"http://localhost/":                      true,
-		"http://[::1]:80/":                       true,
-		"http://orders.example.com/":             false,
-		"http://localhost.example.com/":          false,
-		"https://user:pass@example.com/":         false,
-		"https://example.com/#here":              false,
-		"ftp://example.com/":                     false,
-		"orders.example.com":                     false,
-		"https:///path":                          false,
-		"":                                       false,
+		"https://orders.example.com/waybill?x=1":           true,
+		"https://10.20.0.1:8443/":                          true, // whether it may be called is decided then
+		"http://127.0.0.1:8000/":                           true,
+		"http://localhost/":                                true,
+		"http://[::1]:80/":                                 true,
+		"http://orders.example.com/":                       false,
+		"http://localhost.example.com/":                    false,
+		"https://user:pass@example.com/":                   false,
+		"https://example.com/#here":                        false,
+		"ftp://example.com/":                               false,
+		"orders.example.com":                               false,
+		"https:///path":                                    false,
+		"":                                                 false,
 		"https://example.com/" + strings.Repeat("x", 2000): false,
 	} {
 		require.Equal(t, ok, CheckURL(url) == nil, url)

@@ -6,5 +6,6 @@
 // meeting them. Afterwards, the account must recover by itself. Results are in run/chaos.
 //
 // SEED=7 repeats a fault plan, and WORLD=1 uses the real adapters. LOAD=10 has ten times the clients and a tenth of the
-// faults, so that faults meet full batches.
+// faults, so that faults meet full batches. Use it for long runs, because by default Postgres restarts so often that workers
+// make few purchases. A run needs idle cores, and at that load about ten minutes until every kind of fault has happened.
 package e2e
