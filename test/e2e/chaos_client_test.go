@@ -24,6 +24,10 @@ var chaosCallers = []string{"fulfilment", "returns"}
 // chaosClients returns the number of clients that submit at once, half of them for each caller.
 func chaosClients() int { return 10 * *chaosLoad }
 
+// maxBacklog is the number of pending orders at which clients wait. Without a limit, a long run would accept
+// more orders than its workers can buy between faults, and law L8 would measure the machine's speed.
+const maxBacklog = 1000
+
 // patience is how long a client waits for an answer: a frozen API must not hold it for ever.
 const patience = 4 * time.Second
 
@@ -36,6 +40,9 @@ type witness struct {
 
 	// accepted counts orders that were accepted.
 	accepted atomic.Int64
+
+	// backlogged is true while more than maxBacklog orders are pending.
+	backlogged atomic.Bool
 
 	mu    sync.Mutex
 	file  io.Writer
@@ -120,6 +127,10 @@ func pause(ctx context.Context, d time.Duration) {
 // run orders until the time is up. What is under way then is finished.
 func (c *client) run(stop context.Context) {
 	for stop.Err() == nil {
+		if c.backlogged.Load() {
+			pause(stop, deedEvery)
+			continue
+		}
 		c.order()
 		for range c.random.IntN(3) {
 			c.revisit()

@@ -110,6 +110,15 @@ func (n *nemesis) skipBackoffs(ctx context.Context) {
 	}
 }
 
+// watchBacklog tells the clients when to wait for the workers, until ctx ends.
+func (n *nemesis) watchBacklog(ctx context.Context) {
+	for ; ctx.Err() == nil; pause(ctx, time.Second) {
+		if pending, err := n.countIntents(ctx, `state = 'pending'`); err == nil {
+			n.witness.backlogged.Store(pending > maxBacklog)
+		}
+	}
+}
+
 // retryUndone tries the steps that have not succeeded yet. On a busy machine, killed workers can take longer to
 // restart than a step waits for them.
 func (n *nemesis) retryUndone(ctx context.Context) {

@@ -20,10 +20,10 @@ type share struct {
 	toxics []toxic      // nil: all, in another order each time
 	clocks []time.Duration
 
-	// What else must happen: carrier faults, ends of intents, a takeover, a key that is purged.
-	faults         []simserver.Fault
-	states         []string
-	takeover, late bool
+	// What else must happen: carrier faults, ends of intents, a takeover, a key that is purged, a label that a lookup finds.
+	faults                []simserver.Fault
+	states                []string
+	takeover, late, found bool
 }
 
 // cycle is what every round of a run that shows everything holds, in another order each time.
@@ -48,11 +48,17 @@ var (
 	allStates = []string{"purchased", "rejected", "failed", "in_doubt"}
 )
 
-// wholeShare is everything.
+// wholeShare is everything that can happen to a class. Only a blind account's orders stay in doubt, because
+// repeats and lookups resolve all others.
 func wholeShare(class simserver.Mode) share {
-	return share{
-		cycle: cycle, clocks: leapsOf(class), faults: allFaults(), states: allStates, takeover: true, late: true,
+	s := share{
+		cycle: cycle, clocks: leapsOf(class), faults: allFaults(), states: []string{"purchased", "rejected", "failed"},
+		takeover: true, late: true, found: class == simserver.Lookup,
 	}
+	if class == simserver.Blind {
+		s.states = allStates
+	}
+	return s
 }
 
 // dealtShare is what a class plays in a short run: what all play, and a third of the rest.

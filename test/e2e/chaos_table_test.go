@@ -30,6 +30,7 @@ type sights struct {
 	states    map[string]int
 	takeovers int
 	late      int // intents whose key was purged, so that each repeat comes late
+	found     int // labels that a lookup has found
 }
 
 // look reads what has been seen so far: from the carrier's log, the tables and the workers' logs.
@@ -58,6 +59,7 @@ func (c *chaos) look() sights {
 	if err := c.db.QueryRow(ctx, `SELECT count(*) FROM carrier_calls WHERE reason = 'nothing_to_ask'`).Scan(&left); err == nil {
 		s.takeovers += left
 	}
+	_ = c.db.QueryRow(ctx, `SELECT count(*) FROM carrier_calls WHERE reason = 'found_by_lookup'`).Scan(&s.found) // Postgres may be restarting.
 	for _, w := range c.workers {
 		for _, l := range w.all() {
 			s.takeovers += strings.Count(rig.Log(c.t, l.Program), `"takeover":true`)
@@ -107,6 +109,9 @@ func (c *chaos) missing(at stage) []string {
 	}
 	if c.share.takeover {
 		need("a takeover", seen.takeovers)
+	}
+	if c.share.found {
+		need("a label found by a lookup", seen.found)
 	}
 	if c.share.late && at == over {
 		need("a late repeat", seen.late)
@@ -167,6 +172,7 @@ func (c *chaos) report(f *finding) {
 		row("  answered "+said, c.witness.said[said])
 	}
 	row("takeovers", f.seen.takeovers)
+	row("labels found by a lookup", f.seen.found)
 	row("keys purged before their last repeat", f.seen.late)
 	kills := 0
 	for _, program := range slices.Sorted(maps.Keys(c.nemesis.kills)) {

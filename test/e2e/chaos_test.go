@@ -269,6 +269,7 @@ func (c *chaos) perform() {
 		clients.Go(func() { one.run(ctx) })
 	}
 	clients.Go(func() { c.nemesis.skipBackoffs(ctx) }) // Once the faults stop, the account must recover without help.
+	clients.Go(func() { c.nemesis.watchBacklog(ctx) })
 	c.nemesis.run(c.t.Context(), planOf(c.seed, c.class, c.share, longest*c.duration))
 	cancel()
 	clients.Wait()
