@@ -115,6 +115,9 @@ func (o Options) nearest(candidates []invoice.Dialect, heads [][]byte) error {
 			if fault, ok := errors.AsType[*invoice.FileError](err); ok && fault.Fault != invoice.FileEmpty && t.Recognised > most {
 				most = t.Recognised
 				best = &invoice.FileError{Fault: fault.Fault, Advice: "the nearest format is " + d.Name() + ", but " + fault.Advice}
+				if o.Map != nil {
+					best.Advice = "the file does not match the column map: " + fault.Advice
+				}
 			}
 		}
 	}

@@ -124,6 +124,9 @@ func TestTheManualsMapTranslatesValuesAndSigns(t *testing.T) {
 		got = append(got, string(l.Kind)+" "+l.Amount.Decimal())
 	}
 	require.Equal(t, []string{"freight 6.40", "void_credit -6.40", "transfer -50.00"}, got)
+
+	refused := inspect(t, "ID,Date,Type,Tracking,Shipment,Net\n1,2/3/2026,label,A,S,-6.40\n", Options{Map: &m})[0].Refused
+	require.Equal(t, "the file does not match the column map: the header lacks Amount", refused.Advice)
 }
 
 func TestRoute(t *testing.T) {

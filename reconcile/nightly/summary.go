@@ -152,6 +152,10 @@ func (s *Summary) String() string {
 		}
 		list(append(c.findings, "Report: "+c.Report))
 	}
+	if slices.ContainsFunc(s.Carriers, func(c CarrierSummary) bool { return c.ExitStatus == report.Distrusted.ExitStatus() }) {
+		fmt.Fprintln(&b, "\nTo read a file differently, upload it in the console, or set columns, date_order, decimal_mark or account on its source.")
+		fmt.Fprintln(&b, "If you have replaced a file, acknowledge its finding.")
+	}
 	for _, from := range s.Sources {
 		fmt.Fprintf(&b, "\nNew files from %s: %d\n", from.Name, from.NewFiles)
 		list(from.Errors)

@@ -259,15 +259,16 @@ var guides = map[reconcile.Kind]guide{
 	},
 	reconcile.FileUnreadable: {
 		title:  "File cannot be read",
-		action: "Supply a readable copy, then acknowledge the finding.",
+		action: "If Waybill does not know the file's format, upload it in the console and map its columns. If you replace the file instead, acknowledge the finding.",
 	},
 	reconcile.ColumnMissing: {
-		title:  "Column missing",
-		action: "Export the file again with that column, then acknowledge the finding.",
+		title: "Column missing",
+		action: "Upload the file in the console to map its columns, or to enter a value that it lacks, such as the currency. " +
+			"If you replace the file instead, acknowledge the finding.",
 	},
 	reconcile.RowRejected: {
 		title:  "Row rejected",
-		action: "Correct the row or download the file again.",
+		action: "Upload the file in the console to choose its date order, decimal mark or columns. If the row is damaged, download the file again.",
 	},
 	reconcile.IDCorrupted: {
 		title:  "Identifier lost digits",

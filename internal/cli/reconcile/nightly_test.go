@@ -111,6 +111,23 @@ func TestFailingSourceIsNeverClean(t *testing.T) {
 	require.Equal(t, []int{exitClean, exitInput, 2}, []int{first.Items[0].ExitStatus, rest.Items[0].ExitStatus, len(rest.Items)})
 }
 
+func TestTheSummaryNamesTheRemediesForAnUnreadableFile(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.buy(label{n: 1})
+	config := b.rulesFile(fmt.Sprintf("out: %s\nsources: [{folder: %s, carrier: sim}]", b.out, b.in))
+	b.file("a.csv", strings.Replace(priced("8.40"), "currency", "money", 1))
+	require.Equal(t, exitInput, b.nightly(config, 20).status)
+	require.Contains(t, b.summary(20).Text, "upload it in the console, or set columns, date_order")
+
+	b.file("a.csv", priced("8.40"))
+	require.Equal(t, exitInput, b.nightly(config, 21).status, "only a person knows that this file replaces the other")
+	require.Contains(t, b.summary(21).Text, "If you have replaced a file, acknowledge its finding.")
+	b.decide("ack", b.table("2015-03-21/sim/exceptions.csv")[0]["finding_id"])
+	require.Equal(t, exitClean, b.nightly(config, 22).status)
+	require.NotContains(t, b.summary(22).Text, "acknowledge")
+}
+
 func (b *bundle) gauge(name string) float64 {
 	registry := prometheus.NewPedanticRegistry()
 	registry.MustRegister(store.New(b.pool).Collector())

@@ -72,3 +72,14 @@ func TestImportedInvoicesCountAtOnce(t *testing.T) {
 	require.Contains(t, v.get("/invoices").body, "after the next reconciliation run", "the rules of earlier runs are unknown")
 	require.Equal(t, "3", v.value(`SELECT count(*) FROM invoice_lines`))
 }
+
+func TestARejectedRowSaysHowToReadItsFileAgain(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.AllScopes()...)
+	v.does(v.uploadFile("a.csv", invoiceHeader+
+		"A1,2015-03-15,sim,SIM-1,USD,1,freight,TRACK1,,,Freight,9.50,19.00\n"+
+		"A1,2015-03-15,sim,SIM-1,USD,2,freight,TRACK2,,,Freight,nine,19.00\n"))
+	const remedy = "Upload the file in the console to choose its date order"
+	v.sees("/findings", remedy)
+	v.sees("/findings/"+v.value(`SELECT finding_id FROM findings WHERE kind = 'row_rejected'`), "an amount is digits", remedy)
+}
