@@ -19,5 +19,7 @@ func TestEraseCommand(t *testing.T) {
 	run(1, "erase", "1")
 	run(0, "settle", id, "--verdict=not_bought_give_up", "--attempts=1")
 	require.Contains(t, run(1, "erase", "1", "--shop=eu"), "not found")
-	require.Contains(t, run(0, "erase", "1"), "erased: 1")
+	erased := run(0, "erase", "1")
+	require.Contains(t, erased, "erased: 1")
+	require.Contains(t, erased, "Void any that has not shipped")
 }
