@@ -2576,7 +2576,7 @@ BEGIN
     RETURN NEW;
 END $function$;
 
--- outbox/internal/maintenance: Says what erasure removes and keeps.
+-- outbox/internal/maintenance: Removes an erased order's personal data from the other tables, and keeps its direction and payer.
 CREATE OR REPLACE FUNCTION public.erase_order()
  RETURNS trigger
  LANGUAGE plpgsql

@@ -20,7 +20,7 @@ type guideValues struct {
 var guideText = template.Must(template.New("guide").Funcs(template.FuncMap{"quote": daemon.ShellQuote}).Parse(`
 Waybill is running at {{.API}}. In this directory, load its address and API key into your shell:
 
-  . {{quote .Dir}}/env
+  . {{quote (print .Dir "/env")}}
   ask() { curl -sS -w '\n' -H "Authorization: Bearer $WAYBILL_API_KEY" "$@"; }
 
 Buy a label. The second call replays the response and buys nothing:
