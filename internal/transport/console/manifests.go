@@ -55,6 +55,22 @@ func (h *handover) countToPrint(chosen, today string) {
 	}
 }
 
+// addUngrouped counts the labels that no manifest can take as left off, and adds their ship dates where necessary.
+func (h *handover) addUngrouped(counts []outbox.ManifestGroup) {
+	for _, g := range counts {
+		if g.Carrier != h.Name {
+			continue
+		}
+		i, found := slices.BinarySearchFunc(h.Days, g.ShipDate, func(d shipDay, date string) int { return cmp.Compare(d.Date, date) })
+		if !found {
+			h.Days = slices.Insert(h.Days, i, shipDay{Date: g.ShipDate, LeftOff: make(map[string]int)})
+		}
+		for reason, n := range g.LeftOff {
+			h.Days[i].LeftOff[reason] += n
+		}
+	}
+}
+
 // shipDay is what one manifest request would cover. It has a group for each origin or service.
 type shipDay struct {
 	Date            string
@@ -133,6 +149,7 @@ func (c *Console) showEndOfDay(r *request) error {
 		h.Days, h.Late = shipDays(ready.Groups, name), shipDays(ready.PastDeadline, name)
 		h.Unprinted = unprinted[id]
 		h.countToPrint(day.String(), r.today().String())
+		h.addUngrouped(ready.Ungrouped)
 		accounts = append(accounts, h)
 	}
 	page := records.Page[outbox.Manifest]{Items: made}

@@ -148,6 +148,25 @@ func TestAReturnLabelIsNotCountedAsLeftOff(t *testing.T) {
 	require.Regexp(t, "1 label left off .* T3 On hold No manifest is needed for 1 label .* T2 Return label", v.sees(v.manifest()).text())
 }
 
+func TestEndOfDayCountsErasedLabelsAsLeftOff(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Operator)
+	v.stock(1, 1)
+	const advice = "An erased label cannot be printed. Void it unless its parcel has shipped."
+	require.NotContains(t, v.sees("/manifests").text(), advice)
+
+	_, err := v.Orders.Outbox.EraseOrder(t.Context(), "", "1", "ops", "Asked")
+	require.NoError(t, err)
+	require.NotContains(t, v.sees("/manifests", "0 labels Personal data erased: 1", advice).text(), "Create manifest")
+
+	v.stock(2, 4)
+	v.exec(`UPDATE labels SET account = 'earlier' WHERE order_id = 4`)
+	v.sees("/manifests", "2 labels Personal data erased: 1 Bought with another account number: 1", advice, "Create manifest")
+
+	v.exec(`UPDATE labels SET void_state = 'voided', void_requested_at = now(), voided_at = now() WHERE order_id IN (1, 4)`)
+	v.sees("/manifests", "2 labels None")
+}
+
 func TestEndOfDayCountsUnprintedLabelsByAccountAndShipDate(t *testing.T) {
 	t.Parallel()
 	v := setup(t, Settings{}).signIn(caller.Operator)

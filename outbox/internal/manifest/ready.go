@@ -41,6 +41,10 @@ type Readiness struct {
 	// labels can still be requested, but the carrier will probably reject it.
 	PastDeadline []Group
 
+	// Ungrouped counts the labels that no manifest can take, because they were erased or bought with another account
+	// number. Its entries have only Carrier, ShipDate and LeftOff.
+	Ungrouped []Group
+
 	// CountedSince is always zero, because all labels are counted.
 	CountedSince time.Time
 }
@@ -82,7 +86,7 @@ func (s *Service) Ready(ctx context.Context, scope query.Scope, name, shipDate s
 	slices.SortStableFunc(groups, func(a, b Group) int {
 		return cmp.Or(cmp.Compare(a.ShipDate, b.ShipDate), cmp.Compare(a.Carrier, b.Carrier), cmp.Compare(a.Origin, b.Origin))
 	})
-	var ready Readiness
+	ready := Readiness{Ungrouped: s.countUngrouped(labels)}
 	for _, g := range groups {
 		switch late := passed(g.Deadline, now); {
 		case late && g.Labels > 0:
@@ -92,6 +96,15 @@ func (s *Service) Ready(ctx context.Context, scope query.Scope, name, shipDate s
 		}
 	}
 	return ready, nil
+}
+
+func (s *Service) countUngrouped(labels []*label) (counts []Group) {
+	for _, l := range labels {
+		if reason := l.leftOff(uuid.Nil); reason == offErased || reason == offOtherAccount {
+			counts = append(counts, Group{Carrier: s.carriers.Name(l.carrier), ShipDate: l.shipDate, LeftOff: map[string]int{reason: l.classLabels}})
+		}
+	}
+	return counts
 }
 
 func (s *Service) count(members []*label) Group {
