@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"waybill/carrier"
+	"waybill/reconcile"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/internal/notify"
 	"waybill/reconcile/internal/payment"
@@ -56,7 +57,7 @@ type CarrierSummary struct {
 	Groups []store.GroupTally `json:"groups"`
 	payment.Summary
 
-	findings []string
+	findings, remedies []string
 }
 
 var results = map[int]string{0: "clean", 1: "needs review", 3: "input problems", evaluate.ExitFailed: "failed"}
@@ -97,8 +98,25 @@ func (s *Summary) addCarrier(name, dir string, out *report.Report, outcome evalu
 	s.ExitStatus = max(s.ExitStatus, out.Result().ExitStatus())
 	s.Carriers = append(s.Carriers, CarrierSummary{
 		Name: name, ExitStatus: out.Result().ExitStatus(), ToReview: out.ToReview(), OpenCents: make(map[string]int64),
-		Report: filepath.Join(dir, report.PageName), findings: lines, Summary: out.Payment(),
+		Report: filepath.Join(dir, report.PageName), findings: lines, remedies: remedies(out.InputProblems()), Summary: out.Payment(),
 	})
+}
+
+// remedies says what to do about the kinds of input problem. A report cannot name the options of a source, so the summary does.
+func remedies(kinds []reconcile.Kind) (lines []string) {
+	unread := false
+	for _, kind := range kinds {
+		if kind == reconcile.FileUnreadable || kind == reconcile.ColumnMissing || kind == reconcile.RowRejected {
+			unread = true
+		} else {
+			lines = append(lines, report.Title(kind)+". "+report.Advice(reconcile.Finding{Kind: kind}))
+		}
+	}
+	if unread {
+		lines = append(lines, "To read a file differently, upload it in the console, or set columns, date_order, decimal_mark or account on its source.",
+			"If you have replaced a file, acknowledge its finding.")
+	}
+	return lines
 }
 
 func (s *Summary) addExposures(exposures []store.Exposure) {
@@ -150,11 +168,7 @@ func (s *Summary) String() string {
 		for _, g := range c.Groups {
 			fmt.Fprintf(&b, "  %s: %s\n", g.Title, g.Summary())
 		}
-		list(append(c.findings, "Report: "+c.Report))
-	}
-	if slices.ContainsFunc(s.Carriers, func(c CarrierSummary) bool { return c.ExitStatus == report.Distrusted.ExitStatus() }) {
-		fmt.Fprintln(&b, "\nTo read a file differently, upload it in the console, or set columns, date_order, decimal_mark or account on its source.")
-		fmt.Fprintln(&b, "If you have replaced a file, acknowledge its finding.")
+		list(slices.Concat(c.findings, c.remedies, []string{"Report: " + c.Report}))
 	}
 	for _, from := range s.Sources {
 		fmt.Fprintf(&b, "\nNew files from %s: %d\n", from.Name, from.NewFiles)

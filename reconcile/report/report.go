@@ -160,6 +160,17 @@ func (r *Report) Find(f reconcile.Finding) error {
 // Result returns the overall result of the findings added so far.
 func (r *Report) Result() Result { return r.tally.result() }
 
+// InputProblems returns the kinds of the findings that make the result [Distrusted], sorted.
+func (r *Report) InputProblems() (kinds []reconcile.Kind) {
+	for key := range r.tally.asks {
+		if key.kind.Distrusts() {
+			kinds = append(kinds, key.kind)
+		}
+	}
+	slices.Sort(kinds)
+	return slices.Compact(kinds)
+}
+
 // Payment returns the amounts to pay and their warnings, after Publish.
 func (r *Report) Payment() payment.Summary {
 	s := payment.Summary{Warnings: r.published.Warnings}

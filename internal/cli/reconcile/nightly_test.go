@@ -128,6 +128,32 @@ func TestTheSummaryNamesTheRemediesForAnUnreadableFile(t *testing.T) {
 	require.NotContains(t, b.summary(22).Text, "acknowledge")
 }
 
+func TestTheSummaryNamesOnlyTheRemediesThatApply(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		files  []string
+		remedy string
+	}{
+		"Incomplete":  {[]string{printInvoiceFile("INV-1", "2015-03-15", "18.40", row{tracking: tracking(1), amount: "8.40"})}, "Supply its missing parts"},
+		"Conflicting": {[]string{priced("8.40"), priced("9.40")}, "Ask the carrier which is valid"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b := setup(t)
+			b.buy(label{n: 1})
+			for i, content := range c.files {
+				b.file(fmt.Sprintf("%d.csv", i), content)
+			}
+			config := b.rulesFile(fmt.Sprintf("out: %s\nsources: [{folder: %s, carrier: sim}]", b.out, b.in))
+			require.Equal(t, exitInput, b.nightly(config, 20).status)
+			text := b.summary(20).Text
+			require.Contains(t, text, c.remedy)
+			require.NotContains(t, text, "read a file differently")
+			require.NotContains(t, text, "replaced a file")
+		})
+	}
+}
+
 func (b *bundle) gauge(name string) float64 {
 	registry := prometheus.NewPedanticRegistry()
 	registry.MustRegister(store.New(b.pool).Collector())

@@ -37,7 +37,7 @@ func (c *runCommand) run(process *command.Process, k *kong.Context, x *exit) err
 	run.Paths = func() ([]string, error) { return c.expand(process.Stderr) }
 	run.Request.Progress, run.Out = report.NewProgress(process.Stderr), c.Out
 	run.CheckFiles = func(files []store.File) error {
-		if slices.ContainsFunc(files, func(f store.File) bool { return f.Refused != nil || f.Rejected > 0 }) {
+		if slices.ContainsFunc(files, mayBeMisread) {
 			fmt.Fprintln(process.Stderr, "To read a file differently, use --date-order, --decimal-mark, --account or --columns.")
 		}
 		return c.requireRows(files)
@@ -128,4 +128,15 @@ func (c *runCommand) expand(warnings io.Writer) ([]string, error) {
 		return cmp.Or(cmp.Compare(filepath.Base(a), filepath.Base(b)), cmp.Compare(a, b))
 	})
 	return slices.Compact(paths), nil
+}
+
+// mayBeMisread reports whether other options could fix a file's faults. No option restores the digits that a spreadsheet has dropped.
+func mayBeMisread(f store.File) bool {
+	fixable := f.Rejected
+	for _, r := range f.Rejections {
+		if r.Fault == invoice.IDCorrupted {
+			fixable--
+		}
+	}
+	return f.Refused != nil || fixable > 0
 }
