@@ -3,6 +3,8 @@ package finance
 import (
 	"cmp"
 	"context"
+	"maps"
+	"slices"
 	"time"
 
 	"waybill/reconcile/evaluate"
@@ -29,7 +31,7 @@ func withAccounts(ctx context.Context, s *store.Store, o ingest.Options) (ingest
 // Imported is the outcome of [Books.Import].
 type Imported struct {
 	Files []store.File
-	// Stale has an entry for each account in the files. It is nil if the account's findings are up to date. Otherwise
+	// Stale has an entry for each account that the files affect. It is nil if the account's findings are up to date. Otherwise
 	// nothing is lost, because the next run reads the stored lines.
 	Stale map[string]error
 }
@@ -46,7 +48,11 @@ func (b Books) Import(ctx context.Context, in store.Ingestion, initial evaluate.
 	}
 	out.Stale = make(map[string]error)
 	for _, f := range out.Files {
-		for id := range f.IDs {
+		ids := slices.Collect(maps.Keys(f.IDs))
+		if f.WasUnassigned {
+			ids = append(ids, store.Unassigned)
+		}
+		for _, id := range ids {
 			if _, done := out.Stale[id]; !done {
 				out.Stale[id] = b.refreshToday(ctx, id, b.Now(), initial)
 			}

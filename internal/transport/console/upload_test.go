@@ -83,3 +83,16 @@ func TestARejectedRowSaysHowToReadItsFileAgain(t *testing.T) {
 	v.sees("/findings", remedy)
 	v.sees("/findings/"+v.value(`SELECT finding_id FROM findings WHERE kind = 'row_rejected'`), "an amount is digits", remedy)
 }
+
+func TestImportingAFileAgainClearsItsUnassignedFindings(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.AllScopes()...)
+	const unassigned = `SELECT count(*) FROM findings WHERE carrier = 'unassigned' AND state IN ('new', 'open')`
+	file := invoiceHeader + "A1,03/04/2015,sim,SIM-1,USD,1,freight,TRACK1,,,Freight,9.50,9.50\n"
+	v.does(v.uploadFile("a.csv", file))
+	require.Equal(t, "1", v.value(unassigned))
+
+	v.does(v.uploadFile("a.csv", file) + "?dates=day-first")
+	v.sees("/invoices", "Imported 1 line")
+	require.Equal(t, "0", v.value(unassigned))
+}
