@@ -56,13 +56,30 @@ func worseChoiceJustified(d *record.Day, r *Result) {
 // The simulator's rate-limit response is not one, because it asks for a wait of one second.
 func atFault(a *record.Account, o *record.Order, sold time.Time) bool {
 	incident := slices.ContainsFunc(a.Incidents, func(i record.Incident) bool {
-		return i.From.Before(sold) && o.Sent.Before(i.To.Add(recovery))
+		return i.From.Before(sold) && (o.Sent.Before(i.To.Add(recovery)) || inBackoff(a, i, o.Sent))
 	})
 	failed := slices.ContainsFunc(a.Requests, func(q record.Request) bool {
 		return q.Reference == o.Intent.Reference && q.At.Before(sold) &&
 			q.Status != http.StatusCreated && q.Status != http.StatusTooManyRequests
 	})
 	return incident || failed || a.SpendLimit > 0 && a.Charged(sold) >= a.SpendLimit
+}
+
+// inBackoff reports whether an order was sent while the account waited for its trial purchase. After an unknown outcome, an order
+// with an alternative takes that trial only once three times the outage's length has passed. Another order may take it sooner.
+func inBackoff(a *record.Account, i record.Incident, sent time.Time) bool {
+	const trialLasts = time.Second
+	var due time.Time
+	for _, q := range a.Requests {
+		switch {
+		case q.Route != record.Purchase || q.At.Before(i.From):
+		case q.At.Before(i.To) && q.Status == http.StatusInternalServerError:
+			due = q.At.Add(3*q.At.Sub(i.From) + trialLasts)
+		case q.At.After(i.To) && q.Status == http.StatusCreated && !due.IsZero():
+			return sent.Before(due) && sent.Before(q.At) || sent.Sub(q.At).Abs() < trialLasts
+		}
+	}
+	return sent.Before(due)
 }
 
 // choicesRecorded expects a reason for each skipped choice, and each price that cheapest compared.

@@ -54,6 +54,16 @@ var plants = []struct {
 	{"NoIncident", worseChoiceJustified, "budget/ground could sell", func(f fixture) { f.Account("budget").Incidents = nil }},
 	{"LongRecovered", worseChoiceJustified, "could sell", func(f fixture) { f.get("dear").Sent, f.entry("dear").At = at(46), at(47) }},
 	{"JustRecovered", worseChoiceJustified, "", func(f fixture) { f.get("dear").Sent, f.entry("dear").At = at(35), at(36) }},
+	{"InBackoff", worseChoiceJustified, "", func(f fixture) { f.failOverAfterLostCall(55) }},
+	{"AfterBackoff", worseChoiceJustified, "could sell", func(f fixture) { f.failOverAfterLostCall(58) }},
+	{"DuringTheTrial", worseChoiceJustified, "", func(f fixture) {
+		f.failOverAfterLostCall(60.1)
+		f.request("budget", purchase("trial", http.StatusCreated, 60))
+	}},
+	{"AfterAnEarlyTrial", worseChoiceJustified, "could sell", func(f fixture) {
+		f.failOverAfterLostCall(55)
+		f.request("budget", purchase("trial", http.StatusCreated, 50))
+	}},
 	{"ShortThrottle", worseChoiceJustified, "could sell", func(f fixture) {
 		f.Account("budget").Incidents = nil
 		f.request("budget", purchase("dear", http.StatusTooManyRequests, 22))
@@ -164,6 +174,12 @@ var plants = []struct {
 	{"NeedlessReview", reviewsNeeded, "at budget could settle it", func(f fixture) { f.review("budget", 1) }},
 
 	{"OneCentApproved", accountedFor, "budget: approved 0.01", func(f fixture) { f.Account("budget").Books.Approved++ }},
+}
+
+// failOverAfterLostCall loses a call nine seconds into the outage, and moves the dear order to a later time.
+func (f fixture) failOverAfterLostCall(sent float64) {
+	f.request("budget", purchase("lost", http.StatusInternalServerError, 29))
+	f.get("dear").Sent, f.entry("dear").At = at(sent), at(sent+1)
 }
 
 func (f fixture) review(account string, n int) {
