@@ -82,6 +82,11 @@ const (
 	IntentSettled       Kind = "intent_settled"
 )
 
+// MayBeMisread reports whether reading the file with other options, such as a column map, could resolve a finding of this kind.
+func (k Kind) MayBeMisread() bool {
+	return k == FileUnreadable || k == ColumnMissing || k == RowRejected
+}
+
 // Distrusts tells whether a finding of this kind means that the inputs cannot be relied upon, and
 // with them the rest of the report.
 func (k Kind) Distrusts() bool {

@@ -104,15 +104,12 @@ func (s *Summary) addCarrier(name, dir string, out *report.Report, outcome evalu
 
 // remedies says what to do about the kinds of input problem. A report cannot name the options of a source, so the summary does.
 func remedies(kinds []reconcile.Kind) (lines []string) {
-	unread := false
 	for _, kind := range kinds {
-		if kind == reconcile.FileUnreadable || kind == reconcile.ColumnMissing || kind == reconcile.RowRejected {
-			unread = true
-		} else {
+		if !kind.MayBeMisread() {
 			lines = append(lines, report.Title(kind)+". "+report.Advice(reconcile.Finding{Kind: kind}))
 		}
 	}
-	if unread {
+	if slices.ContainsFunc(kinds, reconcile.Kind.MayBeMisread) {
 		lines = append(lines, "To read a file differently, upload it in the console, or set columns, date_order, decimal_mark or account on its source.",
 			"If you have replaced a file, acknowledge its finding.")
 	}

@@ -39,12 +39,8 @@ func TestIntegrationLibreOffice(t *testing.T) {
 			saved := roundTrip(t, locale, delimiter, append(inputs, b.file("usps-long.csv", sample(t, "usps-good.csv"))))
 			read := func(path string) string {
 				name, _, _ := strings.Cut(filepath.Base(path), "-")
-				stderr, text := b.night("31 "+name+" --no-store "+path).stderr, b.outcome()
-				if strings.Contains(text, "row_rejected") {
-					require.Equal(t, readingOptions, stderr, path)
-				} else {
-					require.Empty(t, stderr, path)
-				}
+				require.Empty(t, b.night("31 "+name+" --no-store "+path).stderr, path)
+				text := b.outcome()
 				for _, i := range b.table(report.InvoicesName) {
 					text += " " + i["invoice_date"]
 				}

@@ -467,15 +467,13 @@ func TestRunReportsInputsItCannotRelyOn(t *testing.T) {
 			require.Equal(t, tt.want, kinds(b))
 			require.Contains(t, got.stdout, "exit status 3")
 			if tt.name == "NotFooting" || tt.name == "IdentifierCorrupted" {
-				require.NotContains(t, got.stderr, readingOptions)
+				require.NotContains(t, got.stdout, "--date-order")
 			} else {
-				require.Contains(t, got.stderr, readingOptions)
+				require.Contains(t, got.stdout, "--date-order")
 			}
 		})
 	}
 }
-
-const readingOptions = "To read a file differently, use --date-order, --decimal-mark, --account or --columns.\n"
 
 func TestRunFailsInternallyWithoutHalfAReport(t *testing.T) {
 	t.Parallel()

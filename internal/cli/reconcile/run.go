@@ -17,12 +17,15 @@ import (
 	"waybill/internal/finance"
 	"waybill/internal/platform/command"
 	"waybill/outbox"
+	"waybill/reconcile"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/ingest"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/report"
 	"waybill/reconcile/store"
 )
+
+const readingOptions = "To read a file differently, use --date-order, --decimal-mark, --account or --columns."
 
 // Run ingests the files and then evaluates.
 func (c *runCommand) Run(p *command.Process, k *kong.Context, x *exit) error {
@@ -35,13 +38,7 @@ func (c *runCommand) run(process *command.Process, k *kong.Context, x *exit) err
 		return err
 	}
 	run.Paths = func() ([]string, error) { return c.expand(process.Stderr) }
-	run.Request.Progress, run.Out = report.NewProgress(process.Stderr), c.Out
-	run.CheckFiles = func(files []store.File) error {
-		if slices.ContainsFunc(files, mayBeMisread) {
-			fmt.Fprintln(process.Stderr, "To read a file differently, use --date-order, --decimal-mark, --account or --columns.")
-		}
-		return c.requireRows(files)
-	}
+	run.Request.Progress, run.Out, run.CheckFiles = report.NewProgress(process.Stderr), c.Out, c.requireRows
 	if c.Settle {
 		run.Settler = func(keyTTL time.Duration) func(context.Context, outbox.Settlement) error {
 			return c.Database.settler(keyTTL, process.Stderr)
@@ -51,6 +48,9 @@ func (c *runCommand) run(process *command.Process, k *kong.Context, x *exit) err
 		x.status = out.Result().ExitStatus()
 		err := out.Print(process.Stdout)
 		printWarnings(process.Stderr, warnings)
+		if slices.ContainsFunc(out.InputProblems(), reconcile.Kind.MayBeMisread) {
+			fmt.Fprintln(process.Stdout, readingOptions)
+		}
 		if note := outcome.SharingNote(); note != "" {
 			fmt.Fprintln(process.Stdout, note)
 		}
@@ -93,7 +93,7 @@ func (c *runCommand) requireRows(files []store.File) error {
 	if len(refused) < len(files) {
 		return nil
 	}
-	return inputError(fmt.Errorf("no invoice could be read, so no report was written:\n%w", errors.Join(refused...)))
+	return inputError(fmt.Errorf("no invoice could be read, so no report was written:\n%w\n%s", errors.Join(refused...), readingOptions))
 }
 
 // expand replaces folders by their files, and sorts by file name. It warns of the subfolders that it leaves out.
@@ -128,15 +128,4 @@ func (c *runCommand) expand(warnings io.Writer) ([]string, error) {
 		return cmp.Or(cmp.Compare(filepath.Base(a), filepath.Base(b)), cmp.Compare(a, b))
 	})
 	return slices.Compact(paths), nil
-}
-
-// mayBeMisread reports whether other options could fix a file's faults. No option restores the digits that a spreadsheet has dropped.
-func mayBeMisread(f store.File) bool {
-	fixable := f.Rejected
-	for _, r := range f.Rejections {
-		if r.Fault == invoice.IDCorrupted {
-			fixable--
-		}
-	}
-	return f.Refused != nil || fixable > 0
 }
