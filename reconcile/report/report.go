@@ -161,15 +161,7 @@ func (r *Report) Find(f reconcile.Finding) error {
 func (r *Report) Result() Result { return r.tally.result() }
 
 // InputProblems returns the kinds of the findings that make the result [Distrusted], sorted.
-func (r *Report) InputProblems() (kinds []reconcile.Kind) {
-	for key := range r.tally.asks {
-		if key.kind.Distrusts() {
-			kinds = append(kinds, key.kind)
-		}
-	}
-	slices.Sort(kinds)
-	return slices.Compact(kinds)
-}
+func (r *Report) InputProblems() []reconcile.Kind { return r.tally.inputProblems() }
 
 // Payment returns the amounts to pay and their warnings, after Publish.
 func (r *Report) Payment() payment.Summary {

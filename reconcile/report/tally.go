@@ -28,8 +28,7 @@ type tally struct {
 	errors   []reconcile.Finding
 	warnings []reconcile.Finding
 	// urgent is how many there are of both.
-	urgent     int64
-	distrusted bool
+	urgent int64
 
 	// holds is the amount to withhold by invoice; causes counts rejected rows by causeOf.
 	holds  map[reconcile.InvoiceKey]reconcile.Hold
@@ -85,7 +84,6 @@ func newTally(p Parameters) *tally {
 func (t *tally) add(f reconcile.Finding) {
 	t.totals.Find(f)
 	t.states[f.State]++
-	t.distrusted = t.distrusted || f.Kind.Distrusts() && urgent(f)
 	if f.Held() > 0 {
 		t.holds[f.InvoiceKey()] = t.holds[f.InvoiceKey()].With(f)
 	}
@@ -193,10 +191,20 @@ func addTo[K comparable](sums map[K]*reconcile.Sum, key K, cents int64) {
 	sums[key].Cents += cents
 }
 
+func (t *tally) inputProblems() (kinds []reconcile.Kind) {
+	for key := range t.asks {
+		if key.kind.Distrusts() {
+			kinds = append(kinds, key.kind)
+		}
+	}
+	slices.Sort(kinds)
+	return slices.Compact(kinds)
+}
+
 // result is what the findings come to.
 func (t *tally) result() Result {
 	switch {
-	case t.distrusted:
+	case len(t.inputProblems()) > 0:
 		return Distrusted
 	case t.urgent > 0, t.doubtful:
 		return Findings
