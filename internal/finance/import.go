@@ -48,11 +48,7 @@ func (b Books) Import(ctx context.Context, in store.Ingestion, initial evaluate.
 	}
 	out.Stale = make(map[string]error)
 	for _, f := range out.Files {
-		ids := slices.Collect(maps.Keys(f.IDs))
-		if f.WasUnassigned {
-			ids = append(ids, store.Unassigned)
-		}
-		for _, id := range ids {
+		for _, id := range append(slices.Collect(maps.Keys(f.IDs)), f.EarlierCarriers...) {
 			if _, done := out.Stale[id]; !done {
 				out.Stale[id] = b.refreshToday(ctx, id, b.Now(), initial)
 			}

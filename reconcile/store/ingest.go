@@ -29,8 +29,8 @@ type File struct {
 	Known bool
 	// Withdrawn is true if a person has withdrawn these bytes. They are stored, but do not count.
 	Withdrawn bool
-	// WasUnassigned is true if an earlier reading of these bytes was stored under [Unassigned].
-	WasUnassigned bool
+	// EarlierCarriers lists the carriers that had an earlier reading of these bytes, which may include [Unassigned].
+	EarlierCarriers []string
 }
 
 // Problem returns a fault that is not stored, and that the caller must therefore report, or nil.
@@ -186,7 +186,7 @@ func (w *writer) supersede(ctx context.Context) error {
 		w.result = known
 		return err
 	}
-	_, w.result.WasUnassigned = known.IDs[Unassigned]
+	w.result.EarlierCarriers = slices.Collect(maps.Keys(known.IDs))
 	// An invoice that was stored whole from several files outlives a new reading of one of them.
 	_, err = w.tx.Exec(ctx, `
 		WITH files AS (UPDATE invoice_files SET superseded = true WHERE file_id = ANY ($1))
