@@ -8,7 +8,7 @@ import (
 	"waybill/test/day/record"
 )
 
-// recovery is how long Waybill may keep avoiding an account after its incident: three trial purchases.
+// recovery is how long Waybill may keep avoiding an account after any incident. [inBackoff] may allow longer.
 const recovery = 15 * time.Second
 
 // byPrice lists the simulator's services, cheapest first. All accounts have the same tariff.
