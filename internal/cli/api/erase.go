@@ -27,7 +27,7 @@ func (c eraseCommand) Run(p *command.Process) error {
 			return fmt.Errorf("order %q not found: check the id and --shop", c.Order)
 		}
 		if err == nil {
-			fmt.Fprintf(p.Stderr, "Intents erased: %d.\nTheir labels can no longer be printed. Void any that has not shipped.\n", n)
+			fmt.Fprintf(p.Stderr, "Intents erased: %d.\nTheir labels can no longer be printed. Void a label only if nobody will ship with it.\n", n)
 		}
 		return err
 	})

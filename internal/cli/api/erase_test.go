@@ -21,5 +21,5 @@ func TestEraseCommand(t *testing.T) {
 	require.Contains(t, run(1, "erase", "1", "--shop=eu"), "not found")
 	erased := run(0, "erase", "1")
 	require.Contains(t, erased, "erased: 1")
-	require.Contains(t, erased, "Void any that has not shipped")
+	require.Contains(t, erased, "Void a label only if nobody will ship with it.")
 }

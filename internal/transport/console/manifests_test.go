@@ -152,7 +152,7 @@ func TestEndOfDayCountsErasedLabelsAsLeftOff(t *testing.T) {
 	t.Parallel()
 	v := setup(t, Settings{}).signIn(caller.Operator)
 	v.stock(1, 1)
-	const advice = "An erased label cannot be printed. Void it unless its parcel has shipped."
+	const advice = "An erased label cannot be printed. Void it only if nobody will ship with it."
 	require.NotContains(t, v.sees("/manifests").text(), advice)
 
 	_, err := v.Orders.Outbox.EraseOrder(t.Context(), "", "1", "ops", "Asked")
