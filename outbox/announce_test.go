@@ -136,8 +136,8 @@ func TestOnlyWhoListensHears(t *testing.T) {
 	require.Equal(t, 2, b.count(`SELECT count(DISTINCT event_id) FROM webhook_deliveries`), "an event has one id for all")
 }
 
-// TestWhoDoesNotListenPaysNothing: without an endpoint, a purchase sends no statement more than it would if
-// there were no events. Another caller's endpoint changes nothing.
+// TestWhoDoesNotListenPaysNothing: without an endpoint, a purchase only checks for one, in a batch that it
+// sends anyway. Another caller's endpoint changes nothing.
 func TestWhoDoesNotListenPaysNothing(t *testing.T) {
 	t.Parallel()
 	db, ear := overheard(t)
@@ -148,7 +148,7 @@ func TestWhoDoesNotListenPaysNothing(t *testing.T) {
 	asked := 0
 	for _, s := range ear.heard() {
 		if strings.Contains(s.sql, "webhook_") && !strings.Contains(s.sql, "INSERT INTO webhook_endpoints") {
-			require.Contains(t, s.sql, "pg_notify", "the notification asks, and nothing else does")
+			require.Contains(t, s.sql, "SELECT EXISTS (SELECT 1 FROM webhook_endpoints", "the completion checks for endpoints, and nothing else does")
 			asked++
 		}
 	}

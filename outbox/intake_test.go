@@ -146,7 +146,7 @@ func TestWorkersAreToldOfCommittedJobsOnly(t *testing.T) {
 	require.ErrorIs(t, b.box.txn.InPlainTx(t.Context(), func(ctx context.Context, tx pgx.Tx) error {
 		return errors.Join(jobs.Insert(ctx, tx, b.box.river, []SendEvents{{}}), failed)
 	}), failed)
-	b.box.txn.Jobs.Wait()
+	b.box.txn.Notifier.Wait()
 
 	// A notification is given up after a second, which a busy machine may need.
 	require.Eventually(t, func() bool {
@@ -165,7 +165,7 @@ func TestDownloadIsOneRoundTrip(t *testing.T) {
 	t.Parallel()
 	b := setup(t, keyed)
 	label := b.buyWith()
-	b.box.txn.Jobs.Wait()
+	b.box.txn.Notifier.Wait()
 	before := b.db.Stat().AcquireCount()
 	doc, _, err := b.box.Download(t.Context(), "fulfilment", label.ID, 1)
 	require.NoError(t, err)

@@ -199,12 +199,15 @@ func New(ctx context.Context, db *pgxpool.Pool, cfg Config) (*Outbox, error) {
 	conns := connlimit.Of(db)
 	o := &Outbox{
 		db: db, river: inserter, cfg: cfg,
-		txn:     txn.Runner{DB: db, Patience: cfg.Patience, Witness: new(lineage.Witness), Jobs: &notify.Sender{DB: db, Channel: notify.JobsChannel}},
+		txn:     txn.Runner{DB: db, Patience: cfg.Patience, Witness: new(lineage.Witness)},
 		leases:  jobs.Leases{Default: cfg.Lease, ByCarrier: cfg.Leases},
 		scans:   &admission.ConnLimiter{Pool: conns, Class: connlimit.Slow},
 		changes: &admission.ConnLimiter{Pool: conns, Class: connlimit.Short},
 	}
 	o.txn.Log = monitor.NewLog(cfg.Logger, "orders cannot be updated, because Postgres is unreachable, slow or locked; run waybill doctor", "orders can be updated again")
+	o.txn.Notifier = &notify.Sender{
+		DB: db, Log: monitor.NewLog(cfg.Logger, "Postgres refuses notifications, so each order takes up to two seconds longer", "notifications can be sent again"),
+	}
 	o.Reader = query.NewReader(db, o.scans)
 	store, _ := cfg.Objects.(lineage.Store)
 	o.lineage = &lineage.Monitor{InTx: o.txn.InPlainTx, Witness: o.txn.Witness, Store: store, Declared: cfg.SynchronousStorage}
@@ -238,7 +241,7 @@ func New(ctx context.Context, db *pgxpool.Pool, cfg Config) (*Outbox, error) {
 // Close commits all queued work and stops. Requests that are waiting get their intent's current result.
 func (o *Outbox) Close(ctx context.Context) error {
 	defer o.stopWitnessing(ctx)
-	defer o.txn.Jobs.Wait()
+	defer o.txn.Notifier.Wait()
 	o.waiter.Hub.Close()
 	return errors.Join(
 		o.accept.Close(ctx),

@@ -1,7 +1,6 @@
 package outbox
 
 import (
-	"context"
 	"errors"
 	"strings"
 	"testing"
@@ -153,30 +152,6 @@ func TestDoorbell(t *testing.T) {
 		require.Equal(t, Purchased, b.row(id).State)
 		require.Equal(t, 1, b.carrier.callCount())
 	})
-}
-
-// TestNobodyIsNotifiedOfJobs: nobody listens for jobs, so no order pays for telling of its own, but for
-// a process's first.
-func TestNobodyIsNotifiedOfJobs(t *testing.T) {
-	t.Parallel()
-	b := setup(t, keyed)
-	conn, err := b.db.Acquire(t.Context())
-	require.NoError(t, err)
-	listener := conn.Hijack()
-	t.Cleanup(func() { _ = listener.Close(context.WithoutCancel(t.Context())) })
-	testdb.Exec(t, listener, `LISTEN "public.river_insert"`)
-
-	b.accepted()
-	for began := time.Now(); time.Since(began) < 2*river.FetchCooldownDefault; {
-		b.accepted()
-	}
-	b.exec(`SELECT pg_notify('public.river_insert', 'the last')`)
-	first, err := listener.WaitForNotification(t.Context())
-	require.NoError(t, err)
-	require.Contains(t, first.Payload, SharedQueue)
-	last, err := listener.WaitForNotification(t.Context())
-	require.NoError(t, err)
-	require.Equal(t, "the last", last.Payload)
 }
 
 // TestNextRetry: however often a job has failed, it comes again, soon.

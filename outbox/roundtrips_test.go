@@ -89,7 +89,7 @@ func TestRoundTripsOfOneOrder(t *testing.T) {
 				clock.pass(map[string]time.Duration{"read the account, and claim": time.Second}[step]) // The carrier takes a second.
 			})
 			require.Equal(t, map[string]int64{
-				"accept, and notify": 5, "fetch": 1, "read the account, and claim": 4, "complete": 3, "read the result": 1, "download": 1,
+				"accept, and notify": 5, "fetch": 1, "read the account, and claim": 4, "complete, and notify": 4, "read the result": 1, "download": 1,
 			}, steps)
 			require.EqualValues(t, 3, w.commits.Load()-commitsBefore, "accept, claim and complete; River's fetch is the fourth")
 		})
@@ -102,7 +102,7 @@ func (b *testBundle) pack(done func(step string)) {
 	ctx, s := b.t.Context(), submission()
 	s.Priority = PriorityHigh
 	answer := b.accept(s)
-	b.box.txn.Jobs.Wait()
+	b.box.txn.Notifier.Wait()
 	done("accept, and notify")
 
 	job := &river.Job[BuyLabel]{JobRow: &rivertype.JobRow{Attempt: 1}, Args: BuyLabel{IntentID: answer.IntentID, Carrier: "sim"}}
@@ -113,7 +113,8 @@ func (b *testBundle) pack(done func(step string)) {
 
 	b.carrier.onCall = func() { done("read the account, and claim") }
 	require.NoError(b.t, b.buyer.Work(ctx, job))
-	done("complete")
+	b.box.txn.Notifier.Wait()
+	done("complete, and notify")
 
 	answer, err := b.box.Wait(ctx, answer)
 	require.NoError(b.t, err)
@@ -150,7 +151,7 @@ func TestAnOrderDoesNotDependOnItsNotification(t *testing.T) {
 	require.True(t, stalled.Load())
 	accept()
 	close(fail)
-	b.box.txn.Jobs.Wait()
+	b.box.txn.Notifier.Wait()
 	for _, id := range ids {
 		require.Equal(t, row{State: Pending, KeyState: "started", Jobs: 1}, b.row(id))
 	}

@@ -39,3 +39,10 @@ func Column[T any](t testing.TB, db DB, sql string, args ...any) []T {
 	require.NoError(t, err)
 	return values
 }
+
+// BreakNotifications makes every pg_notify in db's database fail, as a full notification queue does. A real full queue
+// would affect all tests on the server. The database must come from [URL].
+func BreakNotifications(t testing.TB, db DB) {
+	t.Helper()
+	Exec(t, db, `ALTER FUNCTION pg_catalog.pg_notify RENAME TO pg_notify_is_broken`)
+}

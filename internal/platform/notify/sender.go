@@ -2,69 +2,91 @@ package notify
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"waybill/internal/platform/columns"
 	"waybill/internal/platform/connlimit"
+	"waybill/internal/platform/monitor"
 )
 
 // sendTimeout bounds one statement. By then, polling has made its notifications unnecessary.
 const sendTimeout = time.Second
 
-// Sender sends notifications in the background, after the commits that they announce. A NOTIFY inside a transaction
-// holds a server-wide lock until that transaction is on disk and on its standbys, so all such commits take turns.
-// A NOTIFY on its own writes no data, and waits for neither. It is safe for concurrent use.
+// Notification is a payload for the listeners of a channel.
+type Notification struct{ Channel, Payload string }
+
+// Sender sends notifications in the background, after the commits that they announce. It is safe for concurrent use.
+//
+// No other code may send one. A NOTIFY inside a transaction fails its commit while the notification queue is full,
+// which any database on the server can cause. It also holds a server-wide lock until the transaction is on disk and on
+// its standbys, so all such commits take turns. A NOTIFY on its own writes no data, and waits for neither.
 type Sender struct {
-	DB      *pgxpool.Pool
-	Channel string
+	DB *pgxpool.Pool
+
+	// Log reports when the server refuses notifications.
+	Log *monitor.Log
 
 	mu      sync.Mutex
-	pending []string
+	pending []Notification
 	sending chan struct{} // It is nil while nothing is being sent, and is closed when that ends.
 }
 
-// Send queues payloads and returns at once. Equal payloads that wait together are sent once.
-func (s *Sender) Send(ctx context.Context, payloads ...string) {
-	if s == nil || len(payloads) == 0 {
+// Send queues notifications and returns at once. Equal notifications that wait together are sent once.
+func (s *Sender) Send(ctx context.Context, notifications ...Notification) {
+	if s == nil || len(notifications) == 0 {
 		return
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for _, payload := range payloads {
-		if !slices.Contains(s.pending, payload) {
-			s.pending = append(s.pending, payload)
+	for _, n := range notifications {
+		if !slices.Contains(s.pending, n) {
+			s.pending = append(s.pending, n)
 		}
 	}
 	if s.sending == nil {
 		s.sending = make(chan struct{})
-		go s.sendPending(connlimit.Without(context.WithoutCancel(ctx))) // It also sends the payloads of later callers.
+		go s.sendPending(connlimit.Without(context.WithoutCancel(ctx))) // It also sends the notifications of later callers.
 	}
 }
 
 func (s *Sender) sendPending(ctx context.Context) {
-	for payloads := s.take(); len(payloads) > 0; payloads = s.take() {
+	for batch := s.take(); len(batch) > 0; batch = s.take() {
 		sending, cancel := context.WithTimeout(ctx, sendTimeout)
-		_, _ = s.DB.Exec(sending, `SELECT pg_notify($1, payload) FROM unnest($2::text[]) AS payload`, s.Channel, payloads) // Receivers also poll.
+		_, err := s.DB.Exec(sending, `SELECT pg_notify(channel, payload) FROM unnest($1::text[], $2::text[]) AS n (channel, payload)`,
+			columns.Values(batch, func(n *Notification) string { return n.Channel }),
+			columns.Values(batch, func(n *Notification) string { return n.Payload }))
 		cancel()
+		if err == nil || refused(err) {
+			s.Log.Report(err)
+		}
 	}
 }
 
-// take returns the pending payloads. If there are none, it records that sending has ended.
-func (s *Sender) take() []string {
+// refused is false for an outage, a timeout or a failover, which the transactions report.
+func refused(err error) bool {
+	pg, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && (pg.Code[:2] == "54" || pg.Code[:2] == "42") // The queue is full, or a privilege is missing.
+}
+
+// take returns the pending notifications. If there are none, it records that sending has ended.
+func (s *Sender) take() []Notification {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	payloads := s.pending
-	if s.pending = nil; len(payloads) == 0 {
+	batch := s.pending
+	if s.pending = nil; len(batch) == 0 {
 		close(s.sending)
 		s.sending = nil
 	}
-	return payloads
+	return batch
 }
 
-// Wait returns when the queued payloads have been sent or given up.
+// Wait returns when the queued notifications have been sent or given up.
 func (s *Sender) Wait() {
 	s.mu.Lock()
 	sending := s.sending

@@ -33,12 +33,17 @@ func New(pool *pgxpool.Pool, scheduler Scheduler) Driver {
 	driver := riverpgxv5.New(pool)
 	w := newWatcher(pool, driver.GetListener(&riverdriver.GetListenenerParams{}))
 	return Driver{Driver: driver, watcher: w, executor: executor{
-		Executor: driver.GetExecutor(), fetching: byKey(pool, inQueueOrder), finishing: byKey(pool, bykey.Replan), watcher: w, scheduler: scheduler,
+		Executor: driver.GetExecutor(), fetching: byKey(pool, inQueueOrder), finishing: byKey(pool, bykey.Replan),
+		pool: pool, watcher: w, scheduler: scheduler,
 	}}
 }
 
 // GetListener implements [riverdriver.Driver].
 func (d Driver) GetListener(*riverdriver.GetListenenerParams) riverdriver.Listener { return d.watcher }
+
+// SupportsListenNotify keeps River from sending notifications, which would fail its scheduler's transaction while the
+// server's notification queue is full. The watcher does not listen to River's channels anyway.
+func (Driver) SupportsListenNotify() bool { return false }
 
 // GetExecutor implements [riverdriver.Driver].
 func (d Driver) GetExecutor() riverdriver.Executor { return d.executor }
@@ -50,6 +55,7 @@ type executor struct {
 	// on their number.
 	fetching, finishing riverdriver.Executor
 
+	pool      *pgxpool.Pool
 	watcher   *watcher
 	scheduler Scheduler
 }
@@ -88,6 +94,12 @@ func (e executor) JobSetStateIfRunningMany(
 // configurable, and is quadratic in the number of running jobs.
 func (executor) JobGetCancelRequested(context.Context, *riverdriver.JobGetCancelRequestedParams) ([]int64, error) {
 	return nil, nil
+}
+
+// LeaderResign omits the notification that River's statement sends regardless of [Driver.SupportsListenNotify].
+func (e executor) LeaderResign(ctx context.Context, term *riverdriver.LeaderResignParams) (bool, error) {
+	tag, err := e.pool.Exec(ctx, `DELETE FROM river_leader WHERE leader_id = $1 AND elected_at = $2`, term.LeaderID, term.ElectedAt)
+	return tag.RowsAffected() > 0, err
 }
 
 // Begin implements [riverdriver.Executor].

@@ -1,8 +1,12 @@
 package riverpatch
 
 import (
+	"context"
+	"log/slog"
 	"testing"
+	"time"
 
+	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/riverdriver"
 	"github.com/riverqueue/river/riverdriver/riverpgxv5"
 	"github.com/stretchr/testify/require"
@@ -61,4 +65,43 @@ func TestABacklogIsScheduledInOneGo(t *testing.T) {
 	}
 	require.Greater(t, schedule(riverpgxv5.New(db).GetExecutor()), backlog*backlog, "River compares each with every other")
 	require.Less(t, schedule(New(testdb.Pool(t, url), upTo(1)).GetExecutor()), 3*backlog)
+}
+
+// River's own notifications are part of its transactions. If the first failed, no retry would ever run. If the second
+// failed, the other workers would have no leader until the term expired.
+func TestRiverSchedulesAndResignsWithoutNotifications(t *testing.T) {
+	t.Parallel()
+	db := testdb.Pool(t, testdb.URL(t))
+	testdb.BreakNotifications(t, db)
+	testdb.Exec(t, db, `INSERT INTO river_job (state, args, kind, max_attempts, queue) VALUES ('retryable', '{}', 'blocking', 100, 'unserved')`)
+	workers := river.NewWorkers()
+	river.AddWorker(workers, river.WorkFunc(func(context.Context, *river.Job[blockingJob]) error { return nil }))
+	client, err := river.NewClient(New(db, upTo(1)), &river.Config{
+		TestOnly: true, Workers: workers, Logger: slog.New(slog.DiscardHandler),
+		Queues: map[string]river.QueueConfig{river.QueueDefault: {MaxWorkers: 1}},
+	})
+	require.NoError(t, err)
+	require.NoError(t, client.Start(t.Context()))
+	t.Cleanup(func() { <-client.Stopped() })
+
+	require.Eventually(t, func() bool {
+		return testdb.Value[string](t, db, `SELECT state::text FROM river_job`) == "available"
+	}, 30*time.Second, 20*time.Millisecond)
+	require.NoError(t, client.Stop(t.Context()))
+	require.Zero(t, testdb.Value[int](t, db, `SELECT count(*) FROM river_leader`))
+}
+
+func TestOnlyTheCurrentLeaderResigns(t *testing.T) {
+	t.Parallel()
+	e := New(testdb.New(t), upTo(1)).GetExecutor()
+	term, err := e.LeaderAttemptElect(t.Context(), &riverdriver.LeaderElectParams{LeaderID: "first", TTL: time.Minute})
+	require.NoError(t, err)
+	resign := func(id string, electedAt time.Time) bool {
+		resigned, err := e.LeaderResign(t.Context(), &riverdriver.LeaderResignParams{LeaderID: id, ElectedAt: electedAt})
+		require.NoError(t, err)
+		return resigned
+	}
+	require.False(t, resign("second", term.ElectedAt))
+	require.False(t, resign("first", term.ElectedAt.Add(-time.Second)))
+	require.True(t, resign("first", term.ElectedAt))
 }

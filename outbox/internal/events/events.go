@@ -1,5 +1,5 @@
-// Package events publishes the results of intents and voids to waiting requests and webhook endpoints,
-// in the transaction that produces them.
+// Package events publishes the results of intents and voids to webhook endpoints, in the transaction that
+// produces them, and to waiting requests after its commit.
 package events
 
 import (
@@ -44,8 +44,21 @@ func (e *Ended) Add(id uuid.UUID, caller, state string) {
 	}
 }
 
-// Publish stores the webhook events. The batch passed to Notify must have been sent.
+// QueueCheck adds the check for endpoints to a batch that is sent anyway, so that callers without one pay no round trip for webhooks.
+func (e *Ended) QueueCheck(batch *pgx.Batch) {
+	if len(e.IDs) == 0 {
+		return
+	}
+	batch.Queue(`SELECT EXISTS (SELECT 1 FROM webhook_endpoints WHERE caller_id = ANY ($1) AND disabled_at IS NULL)`, e.callers).
+		QueryRow(func(row pgx.Row) error { return row.Scan(&e.subscribed) })
+}
+
+// Publish stores the webhook events, and wakes the waiting requests after the commit. The batch passed to QueueCheck
+// must have been sent.
 func (e *Ended) Publish(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx]) error {
+	for part := range slices.Chunk(e.IDs, waiters.IDsPerPayload) {
+		txn.Notify(ctx, waiters.Channel, waiters.Payload(part))
+	}
 	if !e.subscribed {
 		return nil
 	}
@@ -117,16 +130,4 @@ func Requeue(ctx context.Context, runner txn.Runner, client *river.Client[pgx.Tx
 		return fmt.Errorf("requeueing events: %w", err)
 	}
 	return nil
-}
-
-// Notify queues the notification for waiting requests: one per batch, because NOTIFY takes a global
-// lock. The same statement checks for endpoints, so callers without one pay nothing for webhooks.
-func (e *Ended) Notify(batch *pgx.Batch) {
-	for part := range slices.Chunk(e.IDs, waiters.IDsPerPayload) {
-		batch.Queue(`
-			SELECT pg_notify($1, $2), EXISTS (
-				SELECT 1 FROM webhook_endpoints WHERE caller_id = ANY ($3) AND disabled_at IS NULL
-			)`, waiters.Channel, waiters.Payload(part), e.callers,
-		).QueryRow(func(row pgx.Row) error { return row.Scan(nil, &e.subscribed) })
-	}
 }

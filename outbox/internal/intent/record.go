@@ -57,7 +57,7 @@ func (s *Store) writePlans(ctx context.Context, tx pgx.Tx, claims []*Claim, p *p
 			FROM unnest($1::uuid[]) AS t (intent_id)
 			WHERE `+sameIntent+` AND i.finished_at IS NULL`, ids,
 		).Exec(txn.Exactly("sending intents to manual review", len(ids)))
-		p.review.Notify(batch)
+		p.review.QueueCheck(batch)
 	}
 	p.searches.Queue(batch)
 	queueRelease(batch, p.released)

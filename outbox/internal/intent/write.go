@@ -127,7 +127,7 @@ func (s *Store) write(ctx context.Context, tx pgx.Tx, w *writes) error {
 	}
 	w.reprints.Queue(batch)
 	jobs.QueueDelete(batch, w.finishedJobs)
-	w.ended.Notify(batch)
+	w.ended.QueueCheck(batch)
 	if batch.Len() == 0 {
 		return nil
 	}

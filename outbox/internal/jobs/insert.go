@@ -16,20 +16,19 @@ import (
 	"go.uber.org/zap/exp/zapslog"
 
 	"waybill/internal/platform/columns"
+	"waybill/internal/platform/notify"
 	"waybill/outbox/internal/txn"
 )
 
-// notifyNever suppresses River's insert notifications, which it sends inside the transaction. [txn.Wake] replaces them.
-const notifyNever = 100 * 365 * 24 * time.Hour
+// silentDriver keeps River from sending its insert notifications, which are part of the transaction. [InsertParams]
+// notifies the workers after the commit instead.
+type silentDriver struct{ *riverpgxv5.Driver }
+
+func (silentDriver) SupportsListenNotify() bool { return false }
 
 // NewInserter returns a River client that only inserts jobs.
 func NewInserter(db *pgxpool.Pool, logger *zap.Logger) (*river.Client[pgx.Tx], error) {
-	return river.NewClient(riverpgxv5.New(db), &river.Config{
-		Logger:            Logger(logger),
-		Hooks:             []rivertype.Hook{&databaseClock{}},
-		FetchCooldown:     notifyNever,
-		FetchPollInterval: notifyNever, // never shorter than the cooldown
-	})
+	return river.NewClient(silentDriver{riverpgxv5.New(db)}, &river.Config{Logger: Logger(logger), Hooks: []rivertype.Hook{&databaseClock{}}})
 }
 
 // Front is the ScheduledAt of a job that is available ahead of all others of its priority. Such jobs keep their order.
@@ -69,7 +68,7 @@ func InsertParams(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx], 
 		}
 		for _, result := range inserted {
 			if !result.UniqueSkippedAsDuplicate {
-				txn.Wake(ctx, result.Job.Queue)
+				txn.Notify(ctx, notify.JobsChannel, result.Job.Queue)
 			}
 		}
 	}

@@ -7,8 +7,7 @@
 //
 // Design decisions:
 //
-//   - The notification of workers is a separate round trip, after the commit. Postgres sends notifications under one lock, so an API that
-//     sent one with its COMMIT would wait for other processes' commits.
+//   - Notifications are a separate round trip, after the commit, so that they can neither fail nor delay it. See [notify.Sender].
 //   - An outdated worker gets a held lease instead of an error. It then waits and retries as for any held lease, without using up
 //     its job's attempts. The lease's token also gives the order its waiting reason.
 package txn
@@ -41,8 +40,8 @@ type Runner struct {
 	// Witness, if set, remembers every commit.
 	Witness *lineage.Witness
 
-	// Jobs, if set, tells workers of the jobs that a transaction has inserted. See [Wake].
-	Jobs *notify.Sender
+	// Notifier, if set, sends the notifications that a transaction has asked for. See [Notify].
+	Notifier *notify.Sender
 
 	// Log, if set, reports the group commits for which the database is unavailable. Their callers only retry.
 	Log *monitor.Log
@@ -142,11 +141,11 @@ func (r Runner) tryTx(ctx context.Context, event string, fn Func) error {
 	if err := fault.Point(ctx, event, "before_begin"); err != nil {
 		return err
 	}
-	var queues []string
-	if err := r.run(context.WithValue(ctx, wakeKey{}, &queues), event, fn); err != nil {
+	var notifications []notify.Notification
+	if err := r.run(context.WithValue(ctx, notificationsKey{}, &notifications), event, fn); err != nil {
 		return err
 	}
-	r.Jobs.Send(ctx, queues...)
+	r.Notifier.Send(ctx, notifications...)
 	return fault.Point(ctx, event, "after_commit")
 }
 

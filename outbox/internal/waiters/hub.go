@@ -182,7 +182,8 @@ func (h *Hub[T]) deliver(ids []uuid.UUID, answers []T) {
 	}
 }
 
-// polledAtOnce bounds a poll while notifications work, so that it does not delay notified waiters.
+// polledAtOnce bounds a poll while notifications arrive, so that it does not delay notified waiters. Listening alone
+// is not enough, because nothing arrives while the server's notification queue is full.
 const polledAtOnce = 256
 
 func (h *Hub[T]) pollLoop(ctx context.Context) {
@@ -216,9 +217,9 @@ func (h *Hub[T]) Poll() {
 	if h.listening {
 		h.polls++
 	}
-	asked := 0
+	asked, bounded := 0, h.listening && len(h.lastEnded) > 0
 	for id := range h.waiting {
-		if asked++; h.listening && asked > polledAtOnce {
+		if asked++; bounded && asked > polledAtOnce {
 			return
 		}
 		h.schedule(id)

@@ -101,3 +101,21 @@ func TestPollsAreFrequentWithoutNotifications(t *testing.T) {
 		require.Equal(t, time.Second, h.pollInterval(), "a poll for many waiters is expensive")
 	})
 }
+
+// While the notification queue is full, the hub still listens but receives nothing.
+func TestAPollIsBoundedOnlyWhileNotificationsArrive(t *testing.T) {
+	t.Parallel()
+	polled := make(chan int, 1)
+	h := listening(t, func(_ context.Context, ids []uuid.UUID) ([]bool, error) {
+		polled <- len(ids)
+		return make([]bool, len(ids)), nil
+	})
+	for range 3 * polledAtOnce {
+		h.Join(uuid.New())
+	}
+	h.Poll()
+	require.Equal(t, 3*polledAtOnce, <-polled)
+	h.notified([]uuid.UUID{uuid.New()})
+	h.Poll()
+	require.Equal(t, polledAtOnce, <-polled)
+}

@@ -1,0 +1,107 @@
+package outbox
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/google/uuid"
+	"github.com/jackc/pgx/v5"
+	"github.com/stretchr/testify/require"
+	"go.uber.org/zap"
+	"go.uber.org/zap/zaptest/observer"
+
+	"waybill/outbox/internal/intent"
+	"waybill/outbox/internal/waiters"
+	"waybill/test/testdb"
+)
+
+// await starts a request that waits for an intent, and returns its future response.
+func (b *testBundle) await(first Answer) <-chan Answer {
+	b.t.Helper()
+	response := make(chan Answer, 1)
+	go func() {
+		answer, err := b.box.Wait(b.t.Context(), first)
+		if err != nil && b.t.Context().Err() == nil {
+			b.t.Errorf("waiting: %v", err)
+		}
+		response <- answer
+	}()
+	require.Eventually(b.t, func() bool {
+		waiting, _ := b.box.waiter.Hub.Status()
+		return waiting > 0
+	}, time.Minute, time.Millisecond)
+	return response
+}
+
+func TestNoTransactionNeedsANotification(t *testing.T) {
+	t.Parallel()
+	db := testdb.Pool(t, testdb.URL(t))
+	testdb.BreakNotifications(t, db)
+	core, logs := observer.New(zap.WarnLevel)
+	b := setupOn(t, db, newFakeCarrier(t, canVoid(blind)), listens, func(c *Config) { c.Logger, c.Poll = zap.New(core), 20*time.Millisecond })
+	endpoint := b.listen("fulfilment")
+
+	first := b.accept(submission())
+	response := b.await(first)
+	require.NoError(t, b.work(first.IntentID))
+	require.Equal(t, Final, (<-response).Kind)
+	_, err := b.box.Revise(t.Context(), "fulfilment", b.intent(first.IntentID).LabelID, Change{Void: true}, nil)
+	require.NoError(t, err)
+
+	// A claim, and not a completion, sends this order to review.
+	_, abandoned := b.accepted()
+	b.claim(abandoned)
+	b.expireLease(abandoned)
+	require.NoError(t, b.work(abandoned))
+	require.NoError(t, b.box.Settle(t.Context(), Settlement{
+		IntentID: abandoned, Verdict: VerdictTryAgain, Attempts: b.row(abandoned).Attempts, Actor: "operator", Why: "not in the portal",
+	}))
+	require.NoError(t, b.work(abandoned))
+	require.Equal(t, []string{"intent.purchased", "intent.in_doubt", "intent.purchased"}, b.announced(endpoint))
+
+	require.Eventually(t, func() bool { // A busy machine may give a notification up before it is sent.
+		b.accepted()
+		b.box.txn.Notifier.Wait()
+		return logs.FilterMessageSnippet("refuses notifications").Len() > 0
+	}, time.Minute, time.Millisecond)
+	require.Equal(t, 1, logs.FilterMessageSnippet("refuses notifications").Len())
+}
+
+func TestNoTriggerSendsANotification(t *testing.T) {
+	t.Parallel()
+	require.Empty(t, testdb.Column[string](t, testdb.New(t), `
+		SELECT proname::text FROM pg_proc WHERE pronamespace = 'public'::regnamespace AND prosrc ~* 'pg_notify|\mnotify\M'`))
+}
+
+func TestOnlyACommittedResultIsNotified(t *testing.T) {
+	t.Parallel()
+	b := setup(t, keyed)
+	conn, err := b.db.Acquire(t.Context())
+	require.NoError(t, err)
+	listener := conn.Hijack()
+	t.Cleanup(func() { _ = listener.Close(context.WithoutCancel(t.Context())) })
+	testdb.Exec(t, listener, "LISTEN "+waiters.Channel)
+
+	_, rolledBack := b.accepted()
+	result, failed := bought(b.claim(rolledBack)), errors.New("rolled back")
+	require.ErrorIs(t, b.box.txn.InPlainTx(t.Context(), func(ctx context.Context, tx pgx.Tx) error {
+		_, err := b.box.intents.CompleteIn(ctx, tx, []intent.Result{result})
+		return errors.Join(err, failed)
+	}), failed)
+
+	var committed, notified []uuid.UUID
+	require.Eventually(t, func() bool { // A busy machine may give a notification up before it is sent.
+		committed = append(committed, b.attempted())
+		waiting, cancel := context.WithTimeout(t.Context(), time.Second)
+		defer cancel()
+		n, err := listener.WaitForNotification(waiting)
+		if err == nil {
+			notified = waiters.ParsePayload(n.Payload)
+		}
+		return err == nil
+	}, time.Minute, time.Millisecond)
+	require.NotEmpty(t, notified)
+	require.Subset(t, committed, notified)
+}
