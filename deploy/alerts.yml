@@ -31,7 +31,7 @@ groups:
           and on () (
             (waybill_account_oldest_pending_seconds > 120 or quantile_over_time(0.5, waybill_account_waiting[3m]) > 0)
               unless on (carrier) rate(waybill_intents_ended_total{state="purchased"}[2m30s]) > 0
-              unless on (carrier) ALERTS{alertname=~"AccountOutOfFunds|AccountBadCredentials|AccountSpendLimit"}
+              unless on (carrier) ALERTS{alertname=~"AccountOutOfFunds|AccountBadCredentials|AccountSpendLimit|LabelsNotStored"}
               unless on (carrier) max_over_time(ALERTS{alertname="OrdersRejected"}[30m])
             or max(waybill_oldest_pending_seconds) > 600 and absent(max_over_time(waybill_account_waiting[3m]) > 0)
               unless on () max_over_time(ALERTS{alertname=~"RequestsRefused|ServiceDown", severity="page", alertstate="firing"}[10m])
@@ -51,6 +51,18 @@ groups:
         annotations:
           runbook_url: docs/operators/runbook.md#orders-are-waiting
           summary: "The oldest pending order is {{ $value | humanizeDuration }} old. GET /v1/intents?state=pending&callers=all shows the carrier and reason."
+      - alert: LabelsNotStored
+        # One or two such labels are tickets, because their orders need review. The "unless offset" counts a series that has just appeared.
+        expr: >-
+          sum by (carrier) (
+            (waybill_unstored_labels_total unless waybill_unstored_labels_total offset 15m) * 1 or increase(waybill_unstored_labels_total[15m])
+          ) >= 3
+          unless on () max_over_time(ALERTS{alertname="ServiceDown", severity="page", alertstate="firing"}[30m])
+        keep_firing_for: 5m
+        labels: {severity: page}
+        annotations:
+          runbook_url: docs/operators/runbook.md#labelsnotstored
+          summary: "Labels from {{ $labels.carrier }} were paid for, but Postgres did not store them. For the cause, read the workers' errors, and run: waybill doctor"
       - alert: LabelWithoutDocument
         expr: max(waybill_labels_without_document) > 0
         for: 10m

@@ -56,6 +56,18 @@ tests:
       - eval_time: 59m
         expr: *pages
         exp_samples: [{labels: '{alertname="AccountOutOfFunds"}', value: 1}]
+  - name: Postgres refuses a new worker's first five labels, and then a trial's label every five minutes
+    interval: 1m
+    input_series:
+      - {series: 'up{job="api"}', values: 1x60}
+      - {series: 'up{job="worker"}', values: 1x60}
+      - {series: 'waybill_oldest_pending_seconds', values: 0+60x60}
+      - {series: 'waybill_account_waiting{carrier="fedex"}', values: 140x60}
+      - {series: 'waybill_unstored_labels_total{carrier="fedex"}', values: 5x4 6x4 7x4 8x4 9x4 10x4 11x4 12x4 13x4 14x4 15x4 16x5}
+    promql_expr_test:
+      - eval_time: 59m
+        expr: *pages
+        exp_samples: [{labels: '{alertname="LabelsNotStored"}', value: 1}]
   - name: an account is topped up after half an hour
     interval: 1m
     input_series:

@@ -232,6 +232,16 @@ tests:
     promql_expr_test:
       - {eval_time: 10m, expr: 'ALERTS{alertname="OrdersRejected"}', exp_samples: []}
       - {eval_time: 90m, expr: 'count(ALERTS{alertname="OrdersRejected", alertstate="firing"})', exp_samples: [{value: 1}]}
+  - name: LabelsNotStored
+    interval: 1m
+    input_series:
+      - {series: 'up{job="api"}', values: 1x90}
+      - {series: 'up{job="worker"}', values: 1x90}
+      - {series: 'waybill_unstored_labels_total{carrier="fedex"}', values: 0x10 2x30 7x50}
+    promql_expr_test:
+      - {eval_time: 40m, expr: 'max_over_time(ALERTS{alertname="LabelsNotStored"}[1h])', exp_samples: []}
+      - {eval_time: 50m, expr: 'count(ALERTS{alertname="LabelsNotStored", alertstate="firing"})', exp_samples: [{value: 1}]}
+      - {eval_time: 90m, expr: 'ALERTS{alertname="LabelsNotStored"}', exp_samples: []}
   - name: DiscardedLabelNotVoided
     interval: 1m
     input_series:

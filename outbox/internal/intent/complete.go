@@ -90,10 +90,10 @@ func (s *Store) CompleteBatch(ctx context.Context, results []Result) (completion
 }
 
 // logLabels logs whether labels can be stored. A batch that stores no label proves no recovery, because such a batch can commit
-// while the table of labels is locked.
+// while the table of labels is locked. A data error is not retried, so its attempt logs it with the label.
 func (s *Store) logLabels(results []Result, completions []Completion, err error) {
 	for i := range results {
-		if results[i].Conclusion.Label != nil && (errors.Is(err, txn.ErrUnavailable) || err == nil && completions[i] == Stored) {
+		if results[i].Conclusion.Label != nil && (err != nil && !txn.IsDataError(err) || err == nil && completions[i] == Stored) {
 			s.cfg.Txn.Log.ReportTask("complete", err)
 			return
 		}

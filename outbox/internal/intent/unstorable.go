@@ -37,6 +37,7 @@ func (s *Store) completeUnstorable(ctx context.Context, r *Result, patience time
 	if code == "labels_carrier_label" {
 		message = "Another order already has a label with this id. If the account is a sandbox, set sandbox: true."
 	}
+	r.Refusal = refusal
 	r.Conclusion = machine.Conclusion{
 		State: machine.InDoubt, SettledBy: machine.SettledByPerson, Reason: machine.BoughtOtherwise, Follow: machine.Stop,
 		Evidence: []machine.Evidence{{

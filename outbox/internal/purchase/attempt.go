@@ -1,6 +1,7 @@
 package purchase
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -13,6 +14,7 @@ import (
 	"waybill/internal/platform/fault"
 	"waybill/internal/platform/groupcommit"
 	"waybill/internal/platform/tracing"
+	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/failover"
 	"waybill/outbox/internal/intent"
 	"waybill/outbox/internal/machine"
@@ -156,13 +158,18 @@ func (a *Attempt) Complete(ctx context.Context, conclusion machine.Conclusion) e
 	if conclusion.Label != nil && a.pass.Account.blind() {
 		ctx = groupcommit.WithUrgency(ctx, groupcommit.Immediate) // Until the commit, only this process knows of the label.
 	}
+	if a.pass.report.Verdict == policy.Sold && a.pass.Account.blind() {
+		defer a.pass.Permit.Hold(ctx, ticketKey(&a.Lease.IntentID))()
+	}
 	result := a.Result(conclusion, a.cfg.Now())
 	result.JobID, result.Choices, result.Relocation = a.jobID, a.quoted, a.relocation
 	result.Staged = result.Files()
 	a.cfg.Documents.Stage(ctx, result.Staged, a.timeLeft()) // A document is durable before the commit that announces it.
 	completion, err := a.cfg.Intents.Complete(ctx, result, a.Deadline)
+	if label, cause := cmp.Or(conclusion.Label, a.pass.report.Result.Label), cmp.Or(result.Refusal, err); label != nil && cause != nil {
+		a.reportUnstored(label, cause, err == nil)
+	}
 	if err != nil {
-		a.logUnstored(conclusion.Label, err)
 		return fmt.Errorf("completing label intent %s: %w", a.Lease.IntentID, err)
 	}
 	if err := fault.Point(ctx, "complete", "before_follow_up"); err != nil {

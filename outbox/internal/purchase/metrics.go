@@ -9,6 +9,7 @@ import (
 type Metrics struct {
 	Takeovers, Fenced prometheus.Counter
 	Ended, Warnings   *prometheus.CounterVec
+	Unstored          *prometheus.CounterVec
 	IntentToLabel     prometheus.Histogram
 	CarrierCalls      *prometheus.HistogramVec
 }
@@ -31,6 +32,9 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 		Warnings: with.NewCounterVec(prometheus.CounterOpts{
 			Name: "waybill_label_warnings_total", Help: "Labels that lack something that was ordered, by carrier and warning.",
 		}, []string{"carrier", "warning"}),
+		Unstored: with.NewCounterVec(prometheus.CounterOpts{
+			Name: "waybill_unstored_labels_total", Help: "Labels that were bought and could not be stored, by carrier.",
+		}, []string{"carrier"}),
 		IntentToLabel: with.NewHistogram(prometheus.HistogramOpts{
 			Name: "waybill_intent_to_label_seconds", Help: "From accepting an intent to its label.", Buckets: buckets,
 		}),

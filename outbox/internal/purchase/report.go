@@ -8,7 +8,6 @@ import (
 	"github.com/riverqueue/river"
 	"go.uber.org/zap"
 
-	"waybill/carrier"
 	"waybill/internal/platform/loop"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/intent"
@@ -93,14 +92,6 @@ const (
 func (a *Attempt) notBegun(why string) machine.Conclusion {
 	a.logger.Warn(why, zap.Duration("left", a.timeLeft()), zap.Duration("took", a.cfg.Now().Sub(a.AskedAt)), zap.Int("times_before", a.Before.Unbegun))
 	return machine.ConcludeNotBegun()
-}
-
-// logUnstored logs the id of a label that could not be stored, because a blind carrier will never report it again.
-func (a *Attempt) logUnstored(label *carrier.Label, err error) {
-	if label != nil {
-		a.logger.Error("a label that was bought could not be stored: its intent will be in doubt, or find it again",
-			zap.String("carrier", a.Order.Carrier), zap.String("carrier_label_id", label.ID), zap.Error(err))
-	}
 }
 
 func (a *Attempt) log(step string, c machine.Conclusion, fields ...zap.Field) {

@@ -44,6 +44,7 @@ func (s *Service) NewWorker(accounts map[string]Account) (*Worker, error) {
 		w.busy[name] = new(atomic.Int64)
 		// An alert on a counter's increase needs the series to exist before the first event.
 		s.cfg.Metrics.Ended.WithLabelValues(name, string(machine.Purchased), "")
+		s.cfg.Metrics.Unstored.WithLabelValues(name)
 		s.cfg.Metrics.Warnings.WithLabelValues(name, carrier.WarningDutiesNotPrepaid)
 		s.cfg.Metrics.Warnings.WithLabelValues(name, carrier.WarningFormsNotRecovered)
 		s.cfg.Metrics.Warnings.WithLabelValues(name, carrier.WarningUnknownDocument)
