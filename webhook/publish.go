@@ -3,6 +3,7 @@ package webhook
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"time"
 
@@ -21,6 +22,10 @@ const (
 
 	// topicBatch is the most events in flight per topic. At 200 ms per batch, that is 5,000 per second.
 	topicBatch = 1000
+
+	// topicRetries is the most retries of rejected events in one batch. A broker rejects a partition's other records
+	// with each of them, so each costs up to two further requests that the batch's new events must wait for.
+	topicRetries = 16
 
 	// topicLease is how long a dead worker's batch blocks its topic. A waiting worker renews it every renewEvery.
 	topicLease = 30 * time.Second
@@ -156,7 +161,7 @@ func (p *publisher) publishBatch(ctx context.Context) (more bool, err error) {
 		return false, err
 	}
 	p.failures, p.acked = 0, p.cfg.Now()
-	return len(due) == most, nil
+	return len(due) >= most || slices.ContainsFunc(due, func(d delivery) bool { return d.failures > 0 }), nil
 }
 
 // produce publishes a batch and waits for the result of every event.

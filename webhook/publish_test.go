@@ -276,6 +276,28 @@ func TestKafkaRejectedEventBlocksNoOther(t *testing.T) {
 	require.Equal(t, 7, fake.Stored())
 }
 
+// A rejected record costs up to two further requests, because a broker rejects its whole partition with it.
+func TestKafkaRetriesOfRejectedEventsDelayNoOther(t *testing.T) {
+	t.Parallel()
+	fake := kafkarig.NewFake(t)
+	w := newTopicWorld(t, fake.Topic)
+	w.exec(`
+		INSERT INTO webhook_deliveries (endpoint_id, event_id, type, failures)
+		SELECT $1, gen_random_uuid(), 'invalid', 1 FROM generate_series(1, 600)`, w.id)
+	validation := fake.Cluster.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Produce}, Err: kerr.InvalidRecord, Count: -1, When: holdsInvalid})
+	w.buy()
+	w.repeat(2)
+	p := w.publisher()
+	w.publish(p)
+	w.requireOnceInOrder(2)
+	require.Equal(t, topicRetries, w.count(countDue+` AND failures > 1`))
+
+	validation.Remove()
+	w.exec(`UPDATE webhook_deliveries SET next_at = now()`)
+	p.drain(t.Context())
+	require.Zero(t, w.count(countDue))
+}
+
 // holdsInvalid reports whether a produce request has an event of type "invalid".
 func holdsInvalid(r kmsg.Request) bool {
 	for _, partition := range r.(*kmsg.ProduceRequest).Topics[0].Partitions {

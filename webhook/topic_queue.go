@@ -39,8 +39,8 @@ func (s *Sender) dueTopics(ctx context.Context) ([]Endpoint, error) {
 	return due, nil
 }
 
-// takeInOrder leases the oldest events of a topic, or none while another worker has some. The endpoint's row
-// lock serialises the workers; the transactions that write events do not take it.
+// takeInOrder leases the oldest new events of a topic and a few retries, or nothing while another worker has a batch.
+// The endpoint's row lock serialises the workers; the transactions that write events do not take it.
 func (s *Sender) takeInOrder(ctx context.Context, id uuid.UUID, most int) (due []delivery, err error) {
 	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
 	defer cancel()
@@ -51,10 +51,22 @@ func (s *Sender) takeInOrder(ctx context.Context, id uuid.UUID, most int) (due [
 			return err
 		}
 		rows, _ := tx.Query(ctx, `
-			WITH oldest AS MATERIALIZED (
-				SELECT d.*
-				FROM (SELECT $1::uuid AS endpoint_id) AS e
-				CROSS JOIN LATERAL (SELECT d.event_id, d.next_at `+topicQueue+` LIMIT $2) AS d
+			WITH fresh AS MATERIALIZED (
+				SELECT event_id, next_at, due_since
+				FROM webhook_deliveries
+				WHERE endpoint_id = $1 AND state = 'due' AND failures = 0
+				ORDER BY due_since
+				LIMIT $2
+			), oldest AS MATERIALIZED (
+				SELECT * FROM fresh
+				UNION ALL (
+					SELECT event_id, next_at, due_since
+					FROM webhook_deliveries
+					WHERE endpoint_id = $1 AND state = 'due' AND failures > 0 AND next_at <= now()
+						AND due_since <= coalesce((SELECT max(due_since) FROM fresh), 'infinity') -- The backlog has no later retry.
+					ORDER BY due_since
+					LIMIT $4
+				)
 			), taken AS (
 				UPDATE webhook_deliveries
 				SET next_at = clock_timestamp() + make_interval(secs => $3)
@@ -63,7 +75,7 @@ func (s *Sender) takeInOrder(ctx context.Context, id uuid.UUID, most int) (due [
 				WHERE endpoint_id = $1 AND event_id = ANY (ARRAY(SELECT event_id FROM oldest)) AND ended_at IS NULL
 					AND NOT EXISTS (SELECT FROM oldest WHERE next_at > clock_timestamp())
 				RETURNING *
-			)`+selectTaken+` ORDER BY t.due_since, t.event_id`, replan, id, most, topicLease.Seconds())
+			)`+selectTaken+` ORDER BY t.due_since, t.event_id`, replan, id, most, topicLease.Seconds(), min(most, topicRetries))
 		due, err = pgx.CollectRows(rows, scanDelivery)
 		return err
 	})
