@@ -24,7 +24,7 @@ func receive(verifier *standardwebhooks.Webhook, apply func(id string, event []b
 		}
 		// apply must store the id in the same transaction as its work, and skip ids it has seen.
 		if err := apply(r.Header.Get("webhook-id"), event); err != nil {
-			http.Error(w, "Send it again.", http.StatusServiceUnavailable)
+			http.Error(w, "Send it again.", http.StatusInternalServerError)
 			return
 		}
 		w.WriteHeader(http.StatusNoContent)
@@ -66,5 +66,5 @@ func TestReceive(t *testing.T) {
 	require.Equal(t, http.StatusNoContent, send(time.Now(), "{}", "{}"))
 	require.Equal(t, map[string]string{"event-1": "{}"}, applied)
 	broken = io.ErrUnexpectedEOF
-	require.Equal(t, http.StatusServiceUnavailable, send(time.Now(), "{}", "{}"))
+	require.Equal(t, http.StatusInternalServerError, send(time.Now(), "{}", "{}"))
 }

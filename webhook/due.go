@@ -5,12 +5,10 @@ import (
 	"encoding/json/v2"
 	"errors"
 	"fmt"
-	"net/http"
 	"time"
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
-	"go.uber.org/zap"
 
 	"waybill/internal/operations/accountid"
 	"waybill/internal/platform/bykey"
@@ -25,9 +23,6 @@ const (
 
 	// retryFor is about how long a webhook is retried if every attempt fails.
 	retryFor = 3 * 24 * time.Hour
-
-	// longestRest caps the backoff of a failing endpoint, and so the time until its recovery is noticed.
-	longestRest = time.Minute
 )
 
 // replan makes Postgres plan a statement for each execution. A plan cached while the table was small would read a
@@ -44,6 +39,9 @@ type endpoint struct {
 	url      string
 	secrets  [][]byte // the newest first
 	failures int
+
+	// recovering is true for recoveryTime after a rest.
+	recovering bool
 }
 
 // delivery is an event that was taken, to be sent to one endpoint.
@@ -66,15 +64,17 @@ type try struct {
 	last bool
 }
 
+func (t try) accepted() bool { return t.answer.outcome == accepted }
+
 // endpoint returns nil if there is none, or none that is to be called now.
 func (s *Sender) endpoint(ctx context.Context, id uuid.UUID) (*endpoint, error) {
 	e := endpoint{id: id}
 	var secret, old []byte
 	err := s.db.QueryRow(ctx, `
-		SELECT url, failures, secret, CASE WHEN old_secret_until > now() THEN old_secret END
+		SELECT url, failures, (rests_until > now() - $2::interval) IS TRUE, secret, CASE WHEN old_secret_until > now() THEN old_secret END
 		FROM webhook_endpoints
-		WHERE endpoint_id = $1 AND disabled_at IS NULL AND (rests_until IS NULL OR rests_until <= now()) AND NOT `+isTopic, id,
-	).Scan(&e.url, &e.failures, &secret, &old)
+		WHERE endpoint_id = $1 AND disabled_at IS NULL AND (rests_until IS NULL OR rests_until <= now()) AND NOT `+isTopic, id, recoveryTime,
+	).Scan(&e.url, &e.failures, &e.recovering, &secret, &old)
 	if errors.Is(err, pgx.ErrNoRows) {
 		return nil, nil
 	}
@@ -93,25 +93,51 @@ func (s *Sender) endpoint(ctx context.Context, id uuid.UUID) (*endpoint, error) 
 	return &e, nil
 }
 
-// take takes some of what is due, the oldest first. Other workers leave that alone for the time of a lease.
-func (s *Sender) take(ctx context.Context, id uuid.UUID, most int) (due []delivery, err error) {
+// take leases an endpoint's oldest new events. Retries only fill the rest of the batch, so that they never delay a new event.
+func (s *Sender) take(ctx context.Context, id uuid.UUID, most int) ([]delivery, error) {
+	oldest := func(condition string) string {
+		return `SELECT * FROM (
+			SELECT d.ctid
+			FROM webhook_deliveries AS d
+			WHERE d.endpoint_id = $1 AND d.state = 'due' AND d.next_at <= now() AND ` + condition + `
+			ORDER BY d.due_since
+			LIMIT $2
+			FOR UPDATE SKIP LOCKED
+		) AS oldest`
+	}
+	// Postgres runs the second query only if the first has too few rows.
+	return s.lease(ctx, id, oldest(`d.failures = 0`)+` UNION ALL `+oldest(`d.failures > 0`)+` LIMIT $2`, most)
+}
+
+// takeChosen leases those of the events that no other worker has taken meanwhile.
+func (s *Sender) takeChosen(ctx context.Context, id uuid.UUID, events []uuid.UUID) ([]delivery, error) {
+	if len(events) == 0 {
+		return nil, nil
+	}
+	return s.lease(ctx, id, `
+		SELECT d.ctid
+		FROM unnest($2::uuid[]) AS chosen (event_id)
+		CROSS JOIN LATERAL (
+			SELECT d.ctid
+			FROM webhook_deliveries AS d
+			WHERE d.endpoint_id = $1 AND d.event_id = chosen.event_id AND d.ended_at IS NULL AND d.next_at <= now()
+			FOR UPDATE SKIP LOCKED
+		) AS d`, events)
+}
+
+// lease takes the deliveries whose ctids a query selects and locks. Other workers leave them alone for the time of a lease.
+// The query's parameters are the endpoint's id and arg.
+func (s *Sender) lease(ctx context.Context, id uuid.UUID, query string, arg any) (due []delivery, err error) {
 	batch := &pgx.Batch{}
 	batch.Queue(inIndexOrder)
 	batch.Queue(`
 		WITH taken AS (
 			UPDATE webhook_deliveries
 			SET next_at = clock_timestamp() + make_interval(secs => $3)
-			WHERE ctid = ANY (ARRAY( -- as the sweepers do: no plan of quiet times can make it slow
-				SELECT d.ctid
-				FROM webhook_deliveries AS d
-				WHERE d.endpoint_id = $1 AND d.state = 'due' AND d.next_at <= now()
-				ORDER BY d.due_since
-				LIMIT $2
-				FOR UPDATE SKIP LOCKED
-			))
+			WHERE ctid = ANY (ARRAY(`+query+`)) -- as the sweepers do: no plan of quiet times can make it slow
 			RETURNING *
 		)`+selectTaken,
-		id, most, lease.Seconds(),
+		id, arg, lease.Seconds(),
 	).Query(func(rows pgx.Rows) (err error) {
 		due, err = pgx.CollectRows(rows, scanDelivery)
 		return err
@@ -227,7 +253,7 @@ var eventRetries = loop.Schedule{
 // state returns the state of the delivery after the try.
 func (t try) state() string {
 	switch {
-	case t.answer.outcome == accepted:
+	case t.accepted():
 		return "delivered"
 	case t.last:
 		return "given_up"
@@ -238,41 +264,8 @@ func (t try) state() string {
 
 // retryDelay returns the time until the event is sent again. It is zero if the event was delivered or keeps its place.
 func (t try) retryDelay() time.Duration {
-	if t.answer.outcome == accepted || t.answer.keepsPlace {
+	if t.accepted() || t.answer.keepsPlace {
 		return 0
 	}
 	return max(eventRetries.Delay(t.failures), t.answer.retryAfter)
-}
-
-// judge has an endpoint rest that took nothing, or asked for it, and disables one that is gone. It tells
-// whether more may be sent at once.
-func (s *Sender) judge(ctx context.Context, e endpoint, tries []try) (well bool, err error) {
-	var rest time.Duration
-	gone := false
-	for _, t := range tries {
-		well = well || t.answer.outcome == accepted
-		gone = gone || t.answer.status == http.StatusGone
-		rest = max(rest, t.answer.retryAfter)
-	}
-	failures := 0
-	if !well {
-		failures = e.failures + 1
-		rest = max(rest, probeRetries.Delay(e.failures))
-	}
-	if gone {
-		s.cfg.Logger.Warn("the endpoint returned 410 and was disabled", zap.Stringer("endpoint_id", e.id))
-	}
-	if well && !gone && rest == 0 && e.failures == 0 {
-		return true, nil
-	}
-	_, err = s.db.Exec(ctx, `
-		UPDATE webhook_endpoints
-		SET failures = $2,
-			rests_until = CASE WHEN $3 > 0 THEN clock_timestamp() + make_interval(secs => $3) END,
-			disabled_at = CASE WHEN $4 THEN coalesce(disabled_at, now()) ELSE disabled_at END
-		WHERE endpoint_id = $1`, e.id, failures, rest.Seconds(), gone)
-	if err != nil {
-		return false, fmt.Errorf("writing down how endpoint %s is: %w", e.id, err)
-	}
-	return well && !gone && rest == 0, nil
 }

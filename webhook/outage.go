@@ -7,7 +7,7 @@ import (
 	"waybill/internal/platform/loop"
 )
 
-// A failing endpoint is probed with one event at a time. If its events arrive faster than that, most of them never get
+// A failing endpoint gets only a probe after each rest. If its events arrive faster than that, most of them never get
 // an attempt of their own, and the backlog would grow without bound. Each failed probe therefore also counts for the
 // events that wait behind it, and an event is given up once it has waited through all of probeRetries in a row.
 //

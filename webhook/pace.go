@@ -67,19 +67,14 @@ func (p pace) ceiling() int { return cmp.Or(p.limit, maxAtOnce) }
 
 // after returns the pace that follows a batch.
 func (p pace) after(tries []try, now time.Time) pace {
-	var failed int
-	for _, t := range tries {
-		if t.answer.suggestsOverload() {
-			failed++
-		}
-	}
+	failed, shed := countOverload(tries)
 	size, times := p.batchSize(), measure(tries)
 	took := times.typical
 	full, large := len(tries) == size, len(tries) > atOnce
 	failing := failed > len(tries)/triesPerFailure
 	slowed := large && times.slowerThan(p.baseline)
 	// A receiver that accepts nothing is down, and a few failures may be caused by their events.
-	overwhelmed := full && failed >= size/4 && failed < size
+	overwhelmed := full && shed >= size/4 && shed < size
 	wantsMore := full && took < slowBatch && float64(size) < enoughPerSecond*took.Seconds()
 	if !now.Before(p.limitEnds) {
 		p.limit = 0
@@ -135,7 +130,24 @@ func (r responseTimes) slowerThan(baseline responseTimes) bool {
 	return (r.typical + saved).Seconds() > maxSlowdown*baseline.typical.Seconds()
 }
 
-// suggestsOverload is false if the receiver has accepted the event, or has rejected its content.
+// countOverload returns how many of a batch's failures may be due to its size, and how many of those very likely are.
+//
+// A 5xx may be due to its event instead, and smaller batches would then only delay the other events. It is strong evidence
+// only if the receiver has accepted a retry in the same batch, which shows that its failures are temporary.
+func countOverload(tries []try) (possible, likely int) {
+	temporary := slices.ContainsFunc(tries, func(t try) bool { return t.failures > 0 && t.accepted() })
+	for _, t := range tries {
+		switch status := t.answer.status; {
+		case status == 0, status == http.StatusTooManyRequests, status >= http.StatusInternalServerError && temporary:
+			possible, likely = possible+1, likely+1
+		case t.answer.suggestsOverload():
+			possible++
+		}
+	}
+	return possible, likely
+}
+
+// suggestsOverload is false if the receiver has accepted the event, has rejected its content, or has failed on it with a plain 500.
 func (a answer) suggestsOverload() bool {
-	return a.status == 0 || a.status == http.StatusTooManyRequests || a.status >= http.StatusInternalServerError
+	return a.status == 0 || a.status == http.StatusTooManyRequests || a.status > http.StatusInternalServerError
 }

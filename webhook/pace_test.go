@@ -120,11 +120,34 @@ func TestAReceiverThatCannotTakeTheUsualBatchGetsSmallerOnes(t *testing.T) {
 
 func TestAnOutageOrAFewFailingEventsDoNotReduceTheBatch(t *testing.T) {
 	t.Parallel()
-	for _, failing := range []int{1, atOnce/4 - 1, atOnce} {
-		tries := slices.Repeat([]try{{answer: answer{status: http.StatusOK}}}, atOnce)
-		for i := range failing {
-			tries[i].answer.status = http.StatusInternalServerError
+	for _, status := range []int{http.StatusInternalServerError, http.StatusTooManyRequests} {
+		for _, failing := range []int{1, atOnce/4 - 1, atOnce} {
+			tries := slices.Repeat([]try{{answer: answer{status: http.StatusOK}}}, atOnce)
+			for i := range failing {
+				tries[i].answer.status = status
+			}
+			require.Equal(t, atOnce, pace{}.after(tries, time.Unix(0, 0)).batchSize(), failing)
 		}
-		require.Equal(t, atOnce, pace{}.after(tries, time.Unix(0, 0)).batchSize(), failing)
+	}
+}
+
+func TestA5xxShrinksBatchesOnlyIfRetriesSucceed(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct {
+		status, earlierFailures, want int
+	}{
+		{http.StatusInternalServerError, 0, 2 * atOnce},
+		{http.StatusServiceUnavailable, 0, atOnce},
+		{http.StatusInternalServerError, 1, atOnce / 2},
+		{http.StatusServiceUnavailable, 1, atOnce / 2},
+		{http.StatusTooManyRequests, 0, atOnce / 2},
+		{http.StatusUnprocessableEntity, 1, 2 * atOnce},
+	} {
+		sent := delivery{failures: c.earlierFailures}
+		tries := slices.Repeat([]try{
+			{delivery: sent, answer: answer{outcome: accepted, status: http.StatusOK}, took: 300 * time.Millisecond},
+			{delivery: sent, answer: answer{outcome: refused, status: c.status}, took: 300 * time.Millisecond},
+		}, atOnce/2)
+		require.Equal(t, c.want, pace{}.after(tries, time.Unix(0, 0)).batchSize(), "%+v", c)
 	}
 }

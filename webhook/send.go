@@ -54,7 +54,7 @@ type Sender struct {
 	mu   sync.Mutex
 	busy map[uuid.UUID]bool
 
-	paces sync.Map // from endpoint id to pace
+	paces, healths sync.Map // from endpoint id to pace, and to *health
 }
 
 // NewSender returns a Sender. Close it after its jobs have ended.
@@ -124,11 +124,7 @@ func (s *Sender) round(ctx context.Context, id uuid.UUID) (more bool, err error)
 	}
 	stored, _ := s.paces.Load(id)
 	current, _ := stored.(pace)
-	most := current.batchSize()
-	if e.failures > 0 {
-		most = 1 // to see whether it is back
-	}
-	due, err := s.take(ctx, id, most)
+	due, more, err := s.next(ctx, *e, current.batchSize())
 	if err != nil || len(due) == 0 {
 		return false, err
 	}
@@ -138,7 +134,7 @@ func (s *Sender) round(ctx context.Context, id uuid.UUID) (more bool, err error)
 		return false, err
 	}
 	well, err := s.judge(ctx, *e, tries)
-	return well && len(due) == most, err
+	return well && more, err
 }
 
 // sendAll sends events side by side, and returns what became of those that were sent.

@@ -5,6 +5,14 @@
 // webhook_deliveries, and jobs only trigger delivery. A job serves an endpoint instead of an event, so a failing endpoint
 // occupies only one slot of a worker, whatever its backlog.
 //
+// A failure can belong to one event or to the whole receiver, and no status tells them apart. These rules deliver the
+// events that a receiver accepts, without flooding one that is down:
+//
+//   - New events go before retries, and a retry that a working endpoint refuses again does not count against it.
+//   - An endpoint that accepts nothing of a batch rests, for twice as long each time and for up to a minute.
+//   - After a rest it gets all new events, until it has refused 32 in a row. From then on it gets only probes.
+//   - A probe, and the batches after a recovery, use the events that are least like those that have failed.
+//
 // An endpoint can also be a Kafka topic. It shares the tables, the log and redelivery, but [Sender.Publish] delivers its
 // events in order and never gives them up.
 package webhook

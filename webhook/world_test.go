@@ -1,12 +1,14 @@
 package webhook
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
+	"strconv"
 	"sync"
 	"testing"
 	"time"
@@ -63,6 +65,7 @@ type world struct {
 	endpoints *Endpoints
 	sender    *Sender
 	orders    int64
+	shop      string // of the next orders
 }
 
 // loopback is where the endpoints of tests are.
@@ -109,7 +112,7 @@ func (w *world) buy() outbox.Intent {
 	address := carrier.Address{Name: "Ada Jones", Street1: "12 Elm Street", City: "Portland", PostalCode: "97205", Country: "US"}
 	a, err := w.box.Accept(w.t.Context(), outbox.Submission{
 		CallerID: "fulfilment", Key: fmt.Sprintf("label:%d:1:v1", w.orders), RequestID: "r", Carrier: "sim",
-		Parcel:   outbox.Parcel{OrderID: w.orders, ParcelNo: 1, LabelVersion: 1},
+		Parcel:   outbox.Parcel{ParcelNo: 1, LabelVersion: 1}.WithOrder(w.shop, strconv.FormatInt(w.orders, 10), false),
 		Shipment: carrier.Shipment{Service: "ground", WeightG: 1450, ShipFrom: address, ShipTo: address, Format: carrier.PDF},
 	})
 	require.NoError(w.t, err)
@@ -178,6 +181,7 @@ func (r *receiver) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	if err != nil {
 		r.t.Errorf("reading an event: %v", err)
 	}
+	req.Body = io.NopCloser(bytes.NewReader(body))
 	r.mu.Lock()
 	r.heard = append(r.heard, heard{req.Header, body})
 	answer := r.answer
