@@ -36,22 +36,22 @@ func yielding(t *testing.T) (*testBundle, *testClock) {
 	t.Helper()
 	clock := newTestClock()
 	b := setup(t, keyed, func(c *Config) { c.MinBulkRate, c.Now = 1, clock.now })
-	require.InDelta(t, 100, b.fetchBulk(t.Context(), SharedQueue, 2500), 20, "a small wave starts at once")
+	require.InDelta(t, 100, b.fetchBulk(t.Context(), 2500), 20, "a small wave starts at once")
 	require.False(t, b.box.Yielding())
 	b.exec(`SELECT nextval('accept_pressure')`)
 	clock.pass(101 * time.Millisecond)
-	require.Less(t, b.fetchBulk(t.Context(), SharedQueue, 2500), 50)
+	require.Less(t, b.fetchBulk(t.Context(), 2500), 50)
 	require.True(t, b.box.Yielding())
 	return b, clock
 }
 
 // fetchBulk takes as many bulk purchases from an endless backlog as the dispatcher allows, and returns their number.
 // It returns 0 if ctx ends first.
-func (b *testBundle) fetchBulk(ctx context.Context, queue string, room int) (n int) {
+func (b *testBundle) fetchBulk(ctx context.Context, room int) (n int) {
 	b.t.Helper()
-	err := b.box.FetchJobs(ctx, queue, room, func(limit int) ([]*rivertype.JobRow, error) {
+	err := b.box.FetchJobs(ctx, SharedQueue, room, func(limit int) ([]*rivertype.JobRow, error) {
 		n = limit
-		return slices.Repeat([]*rivertype.JobRow{{Kind: BuyLabel{}.Kind(), Queue: queue, Priority: int(policy.Normal)}}, n), nil
+		return slices.Repeat([]*rivertype.JobRow{{Kind: BuyLabel{}.Kind(), Queue: SharedQueue, Priority: int(policy.Normal)}}, n), nil
 	})
 	if ctx.Err() == nil {
 		require.NoError(b.t, err)
@@ -74,7 +74,7 @@ func TestOnlyNewBulkPurchasesStayInTheQueue(t *testing.T) {
 	}
 	briefly, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
-	require.Zero(t, b.fetchBulk(briefly, SharedQueue, 1000))
+	require.Zero(t, b.fetchBulk(briefly, 1000))
 	require.Equal(t, 1000, limit(Queue("ups"), 1000))
 
 	b.exec(`UPDATE river_job SET priority = $1 WHERE id IN (SELECT id FROM river_job ORDER BY id DESC LIMIT 7)`, policy.High)
@@ -88,10 +88,77 @@ func TestOnlyNewBulkPurchasesStayInTheQueue(t *testing.T) {
 	require.InDelta(t, 15, limit(SharedQueue, 1000), 2, "bulk purchases start in groups")
 }
 
+// yieldingGroup is the number of bulk purchases that the worker of [yielding] starts together.
+const yieldingGroup = 14
+
+// exhausted is [yielding] for a worker that may release no more bulk purchases either. The second bundle does not yield.
+func exhausted(t *testing.T) (b, other *testBundle, clock *testClock) {
+	t.Helper()
+	b, clock = yielding(t)
+	other = setupOn(t, b.db, b.carrier)
+	b.warm()
+	other.backlog("sim", yieldingGroup)
+	require.Len(t, b.released(), yieldingGroup, "fetches have left the releases their turn")
+	return b, other, clock
+}
+
+// backlog parks n bulk orders at an account that could sell them, and returns them oldest first.
+func (b *testBundle) backlog(account string, n int) (ids []uuid.UUID) {
+	b.t.Helper()
+	b.pause(account)
+	for range n {
+		ids = append(ids, b.parked(func(s *Submission) { s.Carrier = account }))
+	}
+	b.resume(account)
+	return ids
+}
+
+func TestABacklogLeavesNewOrdersTheirTurnWhileYielding(t *testing.T) {
+	t.Parallel()
+	b, other, clock := exhausted(t)
+	parked := other.backlog("sim", 3*yieldingGroup)
+	var released []uuid.UUID
+	for range 2 {
+		for range 4 { // Rounds ask first, and more often.
+			clock.pass(51 * time.Millisecond)
+			released = append(released, b.released()...)
+		}
+		b.exec(`DELETE FROM river_job`) // A fetch of released jobs needs no turn.
+		patient, cancel := context.WithTimeout(t.Context(), time.Minute)
+		require.InDelta(t, yieldingGroup, b.fetchBulk(patient, 1000), 2)
+		cancel()
+	}
+	require.InDelta(t, 2*yieldingGroup, len(released), 4)
+	require.Equal(t, parked[:len(released)], released, "oldest first")
+}
+
+func TestBackloggedAccountsTakeTurnsWhileYielding(t *testing.T) {
+	t.Parallel()
+	b, other, clock := exhausted(t)
+	names, accounts := []string{"first", "second", "third"}, map[string]Account{}
+	for _, name := range names {
+		accounts[name] = Account{Carrier: quoting{fakeCarrier: b.carrier, name: name}, Timeout: time.Second}
+		b.exec(`INSERT INTO dispatch_accounts (carrier, memory) SELECT $1, memory FROM dispatch_accounts WHERE carrier = 'sim'`, name)
+	}
+	b.use(accounts)
+	other.use(accounts)
+	for _, name := range names {
+		require.NoError(t, b.box.Accounts().Register(t.Context(), name, 0))
+		other.backlog(name, 3*yieldingGroup)
+	}
+	for range names {
+		clock.pass(201 * time.Millisecond)
+		b.dispatch()
+	}
+	for _, name := range names {
+		require.InDelta(t, yieldingGroup, b.count(`SELECT count(*) FROM dispatch_tickets WHERE carrier = $1`, name), yieldingGroup-1,
+			"%s goes first in one of the rounds", name)
+	}
+}
+
 func TestRoundsReleasePackersWhileYielding(t *testing.T) {
 	t.Parallel()
-	b, clock := yielding(t)
-	other := setupOn(t, b.db, b.carrier)
+	b, other, clock := exhausted(t)
 	other.pause("sim")
 	for range 3 {
 		other.parked()
@@ -101,18 +168,16 @@ func TestRoundsReleasePackersWhileYielding(t *testing.T) {
 	b.dispatch()
 	require.Zero(t, b.count(`SELECT count(*) FROM dispatch_tickets WHERE class = $1`, policy.High))
 	require.Equal(t, 2, b.count(`SELECT count(*) FROM dispatch_tickets`), "one bulk purchase shares their transaction")
-	clock.pass(200 * time.Millisecond)
+	clock.pass(201 * time.Millisecond)
 	b.dispatch()
 	require.Zero(t, b.count(`SELECT count(*) FROM dispatch_tickets`))
 }
 
 func TestAParkedPurchaseCountsOnceWhileYielding(t *testing.T) {
 	t.Parallel()
-	b, _ := yielding(t)
-	other := setupOn(t, b.db, b.carrier)
-	b.warm()
+	b, other, _ := exhausted(t)
 	b.pause("sim")
-	for range 12 {
+	for range yieldingGroup {
 		for _, worker := range []*testBundle{b, other} {
 			_, id := b.accepted()
 			require.ErrorIs(t, worker.buyer.Work(t.Context(), b.bulkJob(id)), dispatch.Parked)
@@ -121,7 +186,7 @@ func TestAParkedPurchaseCountsOnceWhileYielding(t *testing.T) {
 	b.resume("sim")
 	for range 2 {
 		b.dispatch()
-		require.Equal(t, 12, b.count(`SELECT count(*) FROM dispatch_tickets`), "the worker releases as many as it has parked")
+		require.Equal(t, yieldingGroup, b.count(`SELECT count(*) FROM dispatch_tickets`), "the worker releases as many as it has parked")
 	}
 }
 

@@ -47,7 +47,7 @@ func (b *Buyer) NextRetry(job *river.Job[BuyLabel]) time.Time { return b.worker.
 func (b *Buyer) Reconsider(ctx context.Context) (int, error) { return b.worker.Reconsider(ctx) }
 
 // FetchJobs lets the dispatcher decide when a worker takes jobs from a River queue, and how many. It calls fetch once,
-// with a limit from 1 to room. Calls for one queue must not overlap.
+// with a limit from 1 to room, unless the wait fails or ctx ends first. Calls for one queue must not overlap.
 func (o *Outbox) FetchJobs(ctx context.Context, queue string, room int, fetch func(limit int) ([]*rivertype.JobRow, error)) error {
 	return o.dispatcher.Fetch(ctx, queue, room, fetch)
 }

@@ -1,9 +1,11 @@
 package dispatch
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -37,6 +39,9 @@ type intake struct {
 	readAt time.Time
 	queues map[string]*queueIntake
 
+	// firstAccount is the account that went first in the last round that had room for bulk purchases.
+	firstAccount string
+
 	// room is the number of places that the last fetch from the shared queue has left free.
 	room atomic.Int64
 }
@@ -53,7 +58,7 @@ type queueIntake struct {
 }
 
 // Fetch calls fetch, which takes up to limit jobs from a River queue, when and with the limit that the dispatcher allows.
-// room is the number of jobs that the worker has room for.
+// room is the number of jobs that the worker has room for. If ctx ends during the wait, fetch is not called.
 func (d *Dispatcher) Fetch(ctx context.Context, queue string, room int, fetch func(limit int) ([]*rivertype.JobRow, error)) error {
 	q := d.queueIntake(queue)
 	limit, err := d.awaitTurn(ctx, q, room)
@@ -181,6 +186,20 @@ func (d *Dispatcher) releaseRoom(ctx context.Context) (int, error) {
 	d.intake.mu.Lock()
 	defer d.intake.mu.Unlock()
 	return d.intake.yield.ReleaseRoom(d.cfg.Now()), nil
+}
+
+// inTurn returns the accounts in the order in which a round offers them its room for bulk purchases. They take turns
+// at going first, because the first account may use all of that room.
+func (d *Dispatcher) inTurn(accounts []Account) []Account {
+	if len(accounts) == 0 {
+		return nil
+	}
+	d.intake.mu.Lock()
+	defer d.intake.mu.Unlock()
+	accounts = slices.SortedFunc(slices.Values(accounts), func(a, b Account) int { return cmp.Compare(a.Name, b.Name) })
+	first := max(0, slices.IndexFunc(accounts, func(a Account) bool { return a.Name > d.intake.firstAccount }))
+	d.intake.firstAccount = accounts[first].Name
+	return slices.Concat(accounts[first:], accounts[:first])
 }
 
 func (d *Dispatcher) releaseBulk(n int) {

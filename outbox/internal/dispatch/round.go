@@ -174,6 +174,9 @@ func (d *Dispatcher) release(ctx context.Context, sv survey, accounts []Account,
 			return busyRound, err // A transaction for each bulk purchase would cost more than the purchase.
 		}
 	}
+	if allowed > 0 {
+		accounts = d.inTurn(accounts)
+	}
 	var s *Session
 	var left int
 	err = d.cfg.Txn.InTx(ctx, "release", func(ctx context.Context, tx pgx.Tx) (err error) {
@@ -198,12 +201,12 @@ func (d *Dispatcher) release(ctx context.Context, sv survey, accounts []Account,
 		if wait = idleRound; woken == roundSize {
 			wait = 0
 		}
-		for name := range s.accounts {
-			if err := s.release(ctx, tx, name, &left); err != nil {
+		for _, a := range accounts {
+			if err := s.release(ctx, tx, a.Name, &left); err != nil {
 				return err
 			}
 			if sv.stale {
-				s.writes.swept, wait = append(s.writes.swept, name), 0
+				s.writes.swept, wait = append(s.writes.swept, a.Name), 0
 			}
 		}
 		return s.Write(ctx, tx)

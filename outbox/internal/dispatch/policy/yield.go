@@ -54,6 +54,9 @@ type Pressure struct {
 
 // Yield makes one worker's bulk purchases give way to accepting, in the way that TCP reacts to a congestion signal
 // (RFC 3168). Each signal lowers their rate. The rate recovers slowly while orders keep arriving, and quickly once they stop.
+//
+// Fetches of new orders and releases of parked ones take turns. Half of the allowance is saved for each, up to one group,
+// and either may use the rest. So neither can starve the other, and one that has no work leaves the whole rate to the other.
 type Yield struct {
 	// Minimum is the number of bulk purchases per second that is always allowed.
 	Minimum float64
@@ -75,6 +78,9 @@ type Yield struct {
 	// tokens is the allowance, and started the moving rate of purchases per second. Both are as of updatedAt.
 	tokens, started float64
 	updatedAt       time.Time
+
+	// These parts of tokens are reserved for the next fetch and the next release.
+	savedForFetches, savedForReleases float64
 
 	// refunded is the allowance that was used for purchases which were then parked. Only releases may use it again, because
 	// a worker would otherwise park a paused account's whole backlog at full speed.
@@ -105,41 +111,50 @@ func (y *Yield) Signalled(now time.Time) bool {
 	return quiet >= 0 && quiet < signalLife
 }
 
-// Room returns how many bulk purchases may start now. It is 0 until a whole group may start.
+// Room returns how many new bulk purchases may be fetched now. It is 0 until a whole group may start.
 func (y *Yield) Room(now time.Time) int {
-	if group := groupOf(y.advance(now)); y.tokens < group {
-		return 0
-	}
-	return int(y.tokens)
+	group := groupOf(y.advance(now))
+	return roomOf(y.tokens-y.savedForReleases, group)
 }
 
-// ReleaseRoom is [Yield.Room] for parked purchases. Half a group is enough, so that they get the allowance before
-// new orders do, which would only be parked behind them.
+// ReleaseRoom is [Yield.Room] for parked purchases.
 func (y *Yield) ReleaseRoom(now time.Time) int {
-	if group := groupOf(y.advance(now)); y.tokens+y.refunded < group/2 {
-		return 0
-	}
-	return int(y.tokens) + int(y.refunded)
+	group := groupOf(y.advance(now))
+	return roomOf(y.tokens-y.savedForFetches+y.refunded, group)
 }
 
-func groupOf(limit float64) float64 { return min(limit*groupTime.Seconds(), groupSize) }
+func groupOf(limit float64) float64 {
+	return max(1, min(math.Floor(limit*groupTime.Seconds()), groupSize))
+}
+
+func roomOf(allowance, group float64) int {
+	if allowance += 1e-9; allowance < group { // Rounding must not make a saved group too small.
+		return 0
+	}
+	return int(allowance)
+}
 
 // Refund records that a purchase was parked instead of being sent.
 func (y *Yield) Refund() { y.refunded++ }
+
+// Start records that n new bulk purchases have been fetched.
+func (y *Yield) Start(n int, now time.Time) {
+	y.advance(now)
+	y.spend(float64(n), &y.savedForFetches, y.savedForReleases)
+}
 
 // Release is [Yield.Start] for parked purchases.
 func (y *Yield) Release(n int, now time.Time) {
 	y.advance(now)
 	again := min(n, int(y.refunded))
 	y.refunded -= float64(again)
-	y.Start(n-again, now)
+	y.spend(float64(n-again), &y.savedForReleases, y.savedForFetches)
 }
 
-// Start records that n bulk purchases have started.
-func (y *Yield) Start(n int, now time.Time) {
-	y.advance(now)
-	y.started += float64(n) / y.roundTrip()
-	y.tokens = max(0, y.tokens-float64(n))
+// spend leaves what is saved for the other side even if n exceeds the room, as it may beside urgent work.
+func (y *Yield) spend(n float64, own *float64, other float64) {
+	y.started += n / y.roundTrip()
+	y.tokens, *own = max(other, y.tokens-n), max(0, *own-n)
 }
 
 // Finish records how long a purchase took.
@@ -169,7 +184,10 @@ func (y *Yield) advance(now time.Time) float64 {
 		limit = min(limit, y.base+probeStep*n+probeCurve*n*n*n)
 		burst, refundable = 1+y.Minimum*yieldBurst.Seconds(), limit*refundLimit.Seconds()
 	}
-	y.tokens = min(y.tokens+limit*passed, burst+limit*groupTime.Seconds())
+	earned, group := limit*passed, groupOf(limit)
+	y.tokens = min(y.tokens+earned, burst+limit*groupTime.Seconds()+group) // One group is out of reach for either side.
+	y.savedForFetches = min(y.savedForFetches+earned/2, group)
+	y.savedForReleases = min(y.savedForReleases+earned/2, group)
 	y.refunded = min(y.refunded, refundable)
 	return limit
 }
