@@ -253,6 +253,7 @@ func (w *worker) serve(ctx, alive context.Context, admin *service.Admin) (err er
 func (w *worker) stop(alive context.Context) error {
 	ctx, cancel := context.WithTimeout(alive, max(w.longestLease, webhook.Timeout)+stopMargin)
 	defer cancel()
+	w.driver.StopWaiting()
 	if err := w.river.Stop(ctx); err != nil {
 		return fmt.Errorf("stopping River with calls in flight; their intents will be taken over: %w", err)
 	}

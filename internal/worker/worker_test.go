@@ -128,7 +128,11 @@ func get(t *testing.T, url string) string {
 
 // run runs a worker with settings parsed from getenv.
 func run(ctx context.Context, getenv func(string) string, stdout, stderr io.Writer) int {
-	p := &command.Process{Ctx: ctx, Getenv: getenv, Stdout: stdout, Stderr: stderr, Now: time.Now}
+	return runWithClock(ctx, time.Now, getenv, stdout, stderr)
+}
+
+func runWithClock(ctx context.Context, now func() time.Time, getenv func(string) string, stdout, stderr io.Writer) int {
+	p := &command.Process{Ctx: ctx, Getenv: getenv, Stdout: stdout, Stderr: stderr, Now: now}
 	return command.Run(p, "worker", "", &Settings{}, nil)
 }
 

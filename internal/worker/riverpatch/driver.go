@@ -23,20 +23,27 @@ type Driver struct {
 
 	watcher  *watcher
 	executor executor
+	stop     context.CancelFunc
 }
 
-// Scheduler decides when jobs are fetched from a queue, and how many. It calls fetch once, with a limit from 1 to room.
+// Scheduler decides when jobs are fetched from a queue, and how many. It calls fetch once, with a limit from 1 to room,
+// unless it fails first. It must stop waiting when ctx ends.
 type Scheduler func(ctx context.Context, queue string, room int, fetch func(limit int) ([]*rivertype.JobRow, error)) error
 
 // New returns a driver on pool. Its client must not be PollOnly, and needs [Driver.Watch] to find jobs promptly.
 func New(pool *pgxpool.Pool, scheduler Scheduler) Driver {
 	driver := riverpgxv5.New(pool)
 	w := newWatcher(pool, driver.GetListener(&riverdriver.GetListenenerParams{}))
-	return Driver{Driver: driver, watcher: w, executor: executor{
+	running, stop := context.WithCancel(context.Background()) //nolint:forbidigo // It is only a signal, and no query uses it.
+	return Driver{Driver: driver, watcher: w, stop: stop, executor: executor{
 		Executor: driver.GetExecutor(), fetching: byKey(pool, inQueueOrder), finishing: byKey(pool, bykey.Replan),
-		pool: pool, watcher: w, scheduler: scheduler,
+		pool: pool, watcher: w, scheduler: scheduler, running: running,
 	}}
 }
+
+// StopWaiting makes every fetch that waits for the scheduler, now or later, return no jobs. Call it before stopping the
+// client, because River lets a fetch finish first. A fetch whose query has begun is not interrupted, so no job is stranded.
+func (d Driver) StopWaiting() { d.stop() }
 
 // GetListener implements [riverdriver.Driver].
 func (d Driver) GetListener(*riverdriver.GetListenenerParams) riverdriver.Listener { return d.watcher }
@@ -58,6 +65,9 @@ type executor struct {
 	pool      *pgxpool.Pool
 	watcher   *watcher
 	scheduler Scheduler
+
+	// running ends with [Driver.StopWaiting].
+	running context.Context
 }
 
 // JobGetAvailable fetches as the scheduler allows. River cannot resize a running queue, and a job that waited after it
@@ -65,9 +75,12 @@ type executor struct {
 func (e executor) JobGetAvailable(
 	ctx context.Context, asked *riverdriver.JobGetAvailableParams,
 ) (fetched *riverdriver.JobGetAvailableResult, err error) {
-	params := *asked
-	err = e.scheduler(ctx, asked.Queue, asked.MaxToLock, func(limit int) ([]*rivertype.JobRow, error) {
-		params.MaxToLock = limit
+	waiting, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(e.running, cancel)()
+	params, queried := *asked, false
+	err = e.scheduler(waiting, asked.Queue, asked.MaxToLock, func(limit int) ([]*rivertype.JobRow, error) {
+		params.MaxToLock, queried = limit, true
 		if fetched, err = e.fetching.JobGetAvailable(ctx, &params); err != nil {
 			return nil, err
 		}
@@ -76,6 +89,9 @@ func (e executor) JobGetAvailable(
 		}
 		return fetched.Jobs, nil
 	})
+	if !queried && e.running.Err() != nil {
+		return &riverdriver.JobGetAvailableResult{}, nil
+	}
 	return fetched, err
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/riverdriver"
 	"github.com/riverqueue/river/riverdriver/riverpgxv5"
+	"github.com/riverqueue/river/rivertype"
 	"github.com/stretchr/testify/require"
 
 	"waybill/test/testdb"
@@ -104,4 +105,26 @@ func TestOnlyTheCurrentLeaderResigns(t *testing.T) {
 	require.False(t, resign("second", term.ElectedAt))
 	require.False(t, resign("first", term.ElectedAt.Add(-time.Second)))
 	require.True(t, resign("first", term.ElectedAt))
+}
+
+func TestStopWaitingEndsAWaitButNoQuery(t *testing.T) {
+	t.Parallel()
+	db := testdb.New(t)
+	testdb.Exec(t, db, `INSERT INTO river_job (state, args, kind, max_attempts, queue) VALUES ('available', '{}', 'buy_label', 100, 'labels')`)
+	for _, hasTurn := range []bool{false, true} {
+		var driver Driver
+		driver = New(db, func(ctx context.Context, _ string, room int, fetch func(int) ([]*rivertype.JobRow, error)) error {
+			driver.StopWaiting()
+			<-ctx.Done()
+			if !hasTurn {
+				return ctx.Err()
+			}
+			_, err := fetch(room)
+			return err
+		})
+		fetched, err := driver.GetExecutor().JobGetAvailable(t.Context(),
+			&riverdriver.JobGetAvailableParams{ClientID: "worker", MaxAttemptedBy: 1, MaxToLock: 10, Queue: "labels"})
+		require.NoError(t, err)
+		require.Equal(t, hasTurn, len(fetched.Jobs) == 1)
+	}
 }
