@@ -23,7 +23,12 @@ func TestEveryKindReportsTransportErrorsWithoutTheCarriersText(t *testing.T) {
 	t.Cleanup(untrusted.Close)
 	t.Cleanup(responding.Close)
 	address := carrier.Address{Name: "Ada Jones", Street1: "12 Elm Street", City: "Portland", State: "OR", PostalCode: "97205", Country: "US"}
-	for url, want := range map[string]string{"http://" + carriertest.Nowhere(t): "connection refused", untrusted.URL: "x509: ", responding.URL: "^$"} {
+	for url, want := range map[string]string{
+		"http://" + carriertest.Nowhere(t):               "connection refused",
+		"https://" + responding.Listener.Addr().String(): "server gave HTTP response to HTTPS client",
+		untrusted.URL:  "x509: ",
+		responding.URL: "^$",
+	} {
 		text := regexp.MustCompile(`(?m)^ +base_url:.*\n`).ReplaceAllString(example(t), "")
 		text = regexp.MustCompile(`(?m)^    kind:.*\n`).ReplaceAllString(text, "${0}    base_url: "+url+"/2023-01\n")
 		c, err := Load(write(t, text), testKey)
@@ -42,6 +47,9 @@ func TestEveryKindReportsTransportErrorsWithoutTheCarriersText(t *testing.T) {
 				result = adapter.Buy(t.Context(), p)
 			}
 			require.Regexp(t, want, result.TransportError, "%s: %+v", name, result)
+			if prober, ok := adapter.(carrier.Prober); ok && url != responding.URL {
+				require.ErrorContains(t, prober.Probe(t.Context()), want, name)
+			}
 		}
 	}
 }

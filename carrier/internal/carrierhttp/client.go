@@ -69,6 +69,7 @@ func New(cfg Config) (*Client, error) {
 	transport.TLSClientConfig = nil // The clone's offers HTTP/2 to servers, whatever it speaks itself.
 	transport.Protocols = new(http.Protocols)
 	transport.Protocols.SetHTTP1(true)
+	transport.OnProxyConnectResponse = checkTunnel
 	copyNetwork(transport, cfg.Network)
 	httptap.Install(transport)
 	c := &Client{base: base, secretFile: cfg.SecretFile, authorize: cfg.Authorize, http: &http.Client{

@@ -1,11 +1,7 @@
 package carrierhttp
 
 import (
-	"cmp"
-	"context"
-	"errors"
 	"net/http"
-	"net/url"
 
 	"waybill/carrier"
 )
@@ -31,9 +27,9 @@ func (c *Client) SendOnce(req *http.Request, contentType string, body []byte) (A
 	// dies: a second order behind our back. It cannot without GetBody.
 	req.GetBody = nil
 	req.Header.Set("Content-Type", contentType)
-	resp, err := c.http.Do(req) //nolint:gosec // G704: the host is the configured base URL.
+	resp, err := c.send(req)
 	if err != nil {
-		return Answer{}, noAnswer(req.Context(), sealed, err)
+		return Answer{}, noAnswer(sealed, err)
 	}
 	defer resp.Body.Close()
 	return c.observe(req, readAnswer(resp)), nil
@@ -45,32 +41,17 @@ func NotSent(message string) carrier.Result {
 }
 
 // noAnswer tells a request that never left from one whose answer never came.
-func noAnswer(ctx context.Context, body *sealedBody, err error) *carrier.Result {
+func noAnswer(body *sealedBody, err error) *carrier.Result {
+	result := carrier.Result{Outcome: carrier.Unknown, Code: CodeNoAnswer, Message: carrier.Sanitise("sent, but no response: " + err.Error())}
 	if body.Seal() {
-		// Whoever never had the order has nothing of it to say, so the error's text is safe.
-		result := NotSent("not sent: " + reason(err))
-		result.TransportError = carrier.Sanitise(describe(ctx, err))
-		return &result
+		result = NotSent("not sent: " + err.Error())
 	}
-	return &carrier.Result{
-		Outcome: carrier.Unknown,
-		Code:    CodeNoAnswer,
-		Message: carrier.Sanitise("sent, but no response: " + describe(ctx, err)),
-
-		TransportError: carrier.Sanitise(describe(ctx, err)),
-	}
-}
-
-// reason leaves out the method and the address that net/http puts before its errors.
-func reason(err error) string {
-	if wrapped, ok := errors.AsType[*url.Error](err); ok {
-		return wrapped.Err.Error()
-	}
-	return err.Error()
+	result.TransportError = carrier.Sanitise(err.Error())
+	return &result
 }
 
 // Do makes a call that may be repeated: a look-up, or one that costs nothing. Its error says why
-// there is no answer; it is the context's own where that has ended.
+// there is no response, and wraps the context's error if that has ended.
 func (c *Client) Do(req *http.Request) (Answer, error) {
 	if err := carrier.AwaitRequest(req.Context()); err != nil {
 		return Answer{}, err
@@ -81,22 +62,20 @@ func (c *Client) Do(req *http.Request) (Answer, error) {
 
 // fetch makes a call that does not count against the account's request limit.
 func (c *Client) fetch(req *http.Request) (Answer, error) {
-	resp, err := c.http.Do(req)
+	resp, err := c.send(req)
 	if err != nil {
-		if ended := req.Context().Err(); ended != nil {
-			return Answer{}, ended
-		}
-		return Answer{}, transportError(describe(req.Context(), err))
+		return Answer{}, err
 	}
 	defer resp.Body.Close()
 	return readAnswer(resp), nil
 }
 
-// describe says why a call brought no answer, in words that hold nothing of the answer: net/http
-// quotes a malformed one in its error text.
-func describe(ctx context.Context, err error) string {
-	if cause := ctx.Err(); cause != nil {
-		return cause.Error()
+// send makes a request. Its error is a [transportError].
+func (c *Client) send(req *http.Request) (*http.Response, error) {
+	var p progress
+	resp, err := c.http.Do(req.WithContext(p.trace(req.Context()))) //nolint:gosec // G704: the configuration allows the host.
+	if err != nil {
+		return nil, p.explain(req.Context(), err, lostConnection)
 	}
-	return cmp.Or(networkFault(err), "connection lost, or not an HTTP response")
+	return resp, nil
 }

@@ -1,7 +1,6 @@
 package carrierhttp
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -148,13 +147,14 @@ func (t *Tokens) refresh(ctx context.Context, f *tokenFetch, secret string) {
 	defer cancel()
 	config := t.config
 	config.ClientSecret = secret
-	token, err := config.Token(context.WithValue(ctx, oauth2.HTTPClient, t.client.http))
+	var p progress
+	token, err := config.Token(context.WithValue(p.trace(ctx), oauth2.HTTPClient, t.client.http))
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.fetch = nil
 	if err != nil || !token.Valid() {
 		answer := tokenAnswer(err, secret)
-		f.err = tokenError(err, answer)
+		f.err = tokenError(answer, p.explain(ctx, err, "check that its token endpoint can be reached").text)
 		t.failures.Fail(t.Now(), f.err, answer.RetryAfter())
 		return
 	}
@@ -174,11 +174,11 @@ func tokenAnswer(err error, secret string) Answer {
 	return a.without(refused.Response.Request, secret, url.QueryEscape(secret))
 }
 
-// tokenError tells a refusal of the account from an outage of the token endpoint.
-func tokenError(err error, answer Answer) error {
+// tokenError tells a refusal of the account from an outage of the token endpoint. cause applies if there was no refusal.
+func tokenError(answer Answer, cause string) error {
 	switch answer.Status {
 	case 0:
-		return fmt.Errorf("%w: %w", errNoToken, transportError(cmp.Or(networkFault(err), "check that its token endpoint can be reached")))
+		return fmt.Errorf("%w: %w", errNoToken, transportError{text: cause})
 	case http.StatusBadRequest: // RFC 6749, section 5.2: invalid_client
 		return fmt.Errorf("%w: %w", errNoToken, answer.Explain(carrier.BadCredentials, checkCredentials))
 	default:
