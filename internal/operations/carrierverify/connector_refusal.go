@@ -3,7 +3,6 @@ package carrierverify
 import (
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	"waybill/carrier"
@@ -15,11 +14,8 @@ func refused(r carrier.Result) bool {
 }
 
 // unsent reports whether the request never left this process, so that the refusal is not the connector's.
-// The code alone is not enough, because a connector may choose the same one.
-func unsent(r carrier.Result) bool {
-	return r.Outcome == carrier.NotBought && (r.Code == "not_sent" && strings.HasPrefix(r.Message, "not sent: ") ||
-		r.Code == "interrupted" && r.Message == context.Canceled.Error())
-}
+// The code cannot show that, because a connector may choose any code. It cannot set TransportError.
+func unsent(r carrier.Result) bool { return r.Outcome == carrier.NotBought && r.TransportError != "" }
 
 // turnedAway reports whether a refusal is transient, and says nothing about the order or its key.
 func turnedAway(r carrier.Result) bool { return r.AccountFault == carrier.Throttled || unsent(r) }

@@ -169,7 +169,7 @@ func (r *run) remember(labels ...carrier.Label) {
 
 func (r *run) buy(ctx context.Context) carrier.Result {
 	if err := ctx.Err(); err != nil {
-		return carrier.Result{Outcome: carrier.NotBought, Code: "interrupted", Message: err.Error()}
+		return carrier.Result{Outcome: carrier.NotBought, Code: "interrupted", Message: err.Error(), TransportError: err.Error()}
 	}
 	if _, ok := r.Carrier.(carrier.Preparer); ok && r.remoteID == "" {
 		made := r.call(ctx, recording.Prepare)
