@@ -46,6 +46,9 @@ func CheckWhy(why string) error {
 }
 
 // source starts the reason of a settlement that was made from a file. It is also how a later plan recognises the file.
+//
+// Do not reword "Not in shipping history". Stored timelines contain that text, and only a match with it stops the same
+// file from retrying those orders again, which could buy a second label.
 func source(file *history.File, rows []int) string {
 	switch {
 	case file == nil:
