@@ -2,14 +2,16 @@ package day
 
 import (
 	"waybill/carrier/sim/simserver"
+	"waybill/test/day/record"
 )
 
 // outage takes the cheap account down just as a batch arrives. Some of its orders have no alternative.
+// The backoff may last three times as long as the outage, and must end while orders with an alternative still arrive.
 func outage(a *activity) error {
 	start := a.between(0.33, 0.36)
 	moving, staying := several(12, a.cheapestParcel), a.parcelsFor(2, marketplace, budget)
 	a.at(start, func() error {
-		if err := a.incident(budget, "outage", simserver.ErrorBeforeCharge, start+0.2); err != nil {
+		if err := a.incident(budget, record.Outage, simserver.ErrorBeforeCharge, start+0.1); err != nil {
 			return err
 		}
 		return a.placeBatches(append(moving, staying...))

@@ -22,7 +22,7 @@ func slot(n int) time.Time { return at(1 + float64(n)*61/300) }
 func newFixture() fixture {
 	f := fixture{&record.Day{Start: at(0), Close: at(100), Received: map[string][]string{}, Accounts: []*record.Account{
 		{Name: "postal", RequestsPerMinute: 300},
-		{Name: "budget", Incidents: []record.Incident{{Name: "outage", From: at(20), To: at(30)}}},
+		{Name: "budget", Incidents: []record.Incident{{Name: record.Outage, From: at(20), To: at(30)}}},
 		{Name: "courier"},
 		{Name: "hub", Blind: true, UnusedAfterSeconds: 10},
 		{Name: "capped", SpendLimit: 1000, LimitRaised: at(110)},
@@ -82,9 +82,9 @@ func (f fixture) addQueue() {
 	f.request("postal", record.Request{At: slot(3).Add(time.Millisecond), Route: record.Quote, Status: http.StatusOK})
 }
 
-// addChoices adds an order that gets the cheap choice, and one that fails over during the outage.
+// addChoices adds orders that get the cheap choice before and after the outage, and one that fails over during it.
 func (f fixture) addChoices() {
-	for _, name := range []string{"cheap", "dear"} {
+	for _, name := range []string{"cheap", "dear", "later"} {
 		o := f.order(name, "courier")
 		o.Body.Service = "express"
 		o.Body.Failover = record.Failover{Strategy: record.Cheapest, Alternatives: []record.Choice{{Carrier: "budget", Service: "ground"}}}
@@ -94,9 +94,12 @@ func (f fixture) addChoices() {
 		}
 	}
 	f.sell(f.get("cheap"), "budget", "ground", at(5))
+	f.get("later").Sent = at(90)
+	f.sell(f.get("later"), "budget", "ground", at(91))
 	dear := f.get("dear")
 	dear.Sent = at(21)
-	dear.Intent.Timeline = append(dear.Intent.Timeline, record.Event{Outcome: "skipped", Reason: "carrier_down", Carrier: "budget", Service: "ground"})
+	dear.Intent.Timeline = append(dear.Intent.Timeline,
+		record.Event{At: at(24), Outcome: "skipped", Reason: "carrier_down", Carrier: "budget", Service: "ground"})
 	f.sell(dear, "courier", "express", at(25))
 }
 

@@ -30,6 +30,7 @@ var promises = []struct {
 	}},
 	{"At the right price", []check{
 		{"a worse choice is taken only if the carrier was at fault", worseChoiceJustified},
+		{"an outage takes its account down, and orders return to it afterwards", ordersReturn},
 		{"the timeline explains each choice", choicesRecorded},
 		{"no live label exceeds its price limit", priceLimitHeld},
 	}},

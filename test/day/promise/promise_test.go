@@ -64,6 +64,12 @@ var plants = []struct {
 		f.failOverAfterLostCall(55)
 		f.request("budget", purchase("trial", http.StatusCreated, 50))
 	}},
+	{"InTheLongestBackoff", worseChoiceJustified, "", func(f fixture) { f.failOverAfterLongOutage(205) }},
+	{"AfterTheLongestBackoff", worseChoiceJustified, "could sell", func(f fixture) { f.failOverAfterLongOutage(215) }},
+	{"InABlindAccountsBackoff", worseChoiceJustified, "", func(f fixture) {
+		f.failOverAfterLongOutage(215)
+		f.Account("budget").Blind = true
+	}},
 	{"ShortThrottle", worseChoiceJustified, "could sell", func(f fixture) {
 		f.Account("budget").Incidents = nil
 		f.request("budget", purchase("dear", http.StatusTooManyRequests, 22))
@@ -73,6 +79,14 @@ var plants = []struct {
 		f.request("budget", purchase("dear", http.StatusInternalServerError, 22))
 	}},
 	{"OutOfOrder", worseChoiceJustified, "courier/express could sell", func(f fixture) { f.get("cheap").Body.Failover.Strategy = "" }},
+	{"NeverDown", ordersReturn, "no order found budget down", func(f fixture) { f.get("dear").Intent.Timeline[2].Reason = "failing" }},
+	{"DownAtAnotherTime", ordersReturn, "no order found budget down", func(f fixture) { f.get("dear").Intent.Timeline[2].At = at(10) }},
+	{"NoLaterSale", ordersReturn, "budget sold no order", func(f fixture) { f.entry("later").Reference = "other" }},
+	{"LaterSaleHadNoAlternative", ordersReturn, "budget sold no order", func(f fixture) { f.get("later").Body.Failover = record.Failover{} }},
+	{"BackoffOutlastsTheDay", ordersReturn, "budget sold no order", func(f fixture) {
+		f.Account("budget").Incidents[0].To = at(50)
+		f.request("budget", purchase("lost", http.StatusInternalServerError, 49))
+	}},
 	{"OwnQueueAsReason", choicesRecorded, "why budget/ground was skipped", func(f fixture) { f.get("dear").Intent.Timeline[2].Reason = "request_limit" }},
 	{"MissingQuote", choicesRecorded, "neither the price", func(f fixture) { f.get("cheap").Intent.Timeline = nil }},
 	{"OverPrice", priceLimitHeld, "limit of 5.99", func(f fixture) { f.get("plain").Body.MaxCost = 599 }},
@@ -173,12 +187,19 @@ var plants = []struct {
 	{"BudgetExceeded", reviewsWithinBudget, "11 orders need review at hub", func(f fixture) { f.review("hub", 11) }},
 	{"NeedlessReview", reviewsNeeded, "at budget could settle it", func(f fixture) { f.review("budget", 1) }},
 
-	{"OneCentApproved", accountedFor, "budget: approved 0.01", func(f fixture) { f.Account("budget").Books.Approved++ }},
+	{"OneCentApproved", accountedFor, "budget: approved 6.01", func(f fixture) { f.Account("budget").Books.Approved++ }},
 }
 
 // failOverAfterLostCall loses a call nine seconds into the outage, and moves the dear order to a later time.
 func (f fixture) failOverAfterLostCall(sent float64) {
 	f.request("budget", purchase("lost", http.StatusInternalServerError, 29))
+	f.get("dear").Sent, f.entry("dear").At = at(sent), at(sent+1)
+}
+
+// failOverAfterLongOutage loses a call 69 seconds into an outage, after which the account gets no purchase.
+func (f fixture) failOverAfterLongOutage(sent float64) {
+	a := f.Account("budget")
+	a.Incidents[0].To, a.Requests = at(90), []record.Request{purchase("lost", http.StatusInternalServerError, 89)}
 	f.get("dear").Sent, f.entry("dear").At = at(sent), at(sent+1)
 }
 

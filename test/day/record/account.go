@@ -29,6 +29,9 @@ type Account struct {
 	Books Books `json:"books"`
 }
 
+// Outage is the name of an incident that must take its account down, and from which the account must recover during the day.
+const Outage = "outage"
+
 // Incident is a period in which an account could sell nothing.
 type Incident struct {
 	Name string    `json:"name"`
