@@ -1,7 +1,7 @@
-# The commits of releases 0.1 to 0.6.0, oldest first. Their programs, clients, configuration and data must keep working.
+# The commits of releases 0.1 to 0.7.0, oldest first. Their programs, clients, configuration and data must keep working.
 # Only the previous release can run beside this build, whichever releases a command selects with RELEASES=.
-PREVIOUS_COMMIT := eb30429c
-RELEASES := d895741 65a87fb e30978c4 e7ae5a9f 7c22a901 $(PREVIOUS_COMMIT)
+PREVIOUS_COMMIT := 313967a8
+RELEASES := d895741 65a87fb e30978c4 e7ae5a9f 7c22a901 eb30429c $(PREVIOUS_COMMIT)
 RELEASE_TREES := $(RELEASES:%=$(CACHE)/release-%)
 
 # Without the history, the tests that need the previous release skip themselves.

@@ -18,7 +18,7 @@ const (
 )
 
 // previousRelease is the schema of the oldest release that can run beside this one.
-const previousRelease = 87
+const previousRelease = 97
 
 // Check fails if the schema is not the one this binary needs, and says what to run. It changes
 // nothing, and works through a pooler.

@@ -231,7 +231,7 @@ func TestCheck(t *testing.T) {
 		for _, tt := range []struct {
 			schema int
 			skips  bool
-		}{{87, false}, {74, true}, {64, true}, {49, true}, {28, true}} {
+		}{{97, false}, {87, true}, {74, true}, {64, true}, {49, true}, {28, true}} {
 			testdb.Exec(t, pool, `DELETE FROM schema_migrations WHERE version > $1`, tt.schema)
 			err := migrations.Check(t.Context(), pool)
 			require.ErrorContains(t, err, "older than this binary")

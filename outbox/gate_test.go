@@ -41,13 +41,13 @@ func TestThePreviousReleaseIsTheOldestThatGetsALease(t *testing.T) {
 	t.Parallel()
 	b := setup(t, keyed)
 	_, id := b.accepted()
-	require.Equal(t, 75, b.oldestWorker(id))
+	require.Equal(t, 88, b.oldestWorker(id))
 }
 
-// Workers of releases 0.3 and 0.4 declare 42, and those of 0.5.0 declare 65.
+// Workers of releases 0.3 and 0.4 declare 42, those of 0.5.0 declare 65, and those of 0.6.0 declare 75.
 func TestAnOutdatedWorkerGetsNoLease(t *testing.T) {
 	t.Parallel()
-	for _, schema := range []string{"42", "65"} {
+	for _, schema := range []string{"42", "65", "75"} {
 		t.Run(schema, func(t *testing.T) {
 			t.Parallel()
 			b := setup(t, keyed)

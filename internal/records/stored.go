@@ -45,14 +45,15 @@ func memberships() string {
 	return strings.Join(parts, ` UNION ALL `)
 }
 
-// RepairViews returns a periodic task that covers for release 0.6.0. That release refreshes [StoredViews] without knowing the
-// stops below, so their parcels would be in no list although waves leave them out. The task refreshes them when it starts,
-// and then only if a process of that release has been running since its last call.
+// RepairViews returns a periodic task that covers for release 0.6.0 during a direct upgrade. That release refreshes [StoredViews]
+// without knowing the stops below, so their parcels would be in no list although waves leave them out. The task refreshes them
+// when it starts, and then only if an API of that release or an outdated worker has been running since its last call.
 func RepairViews(db *pgxpool.Pool) func(context.Context) error {
 	due := true
 	return func(ctx context.Context) error {
 		var running bool
-		err := db.QueryRow(ctx, `SELECT EXISTS (SELECT FROM live_processes WHERE release = '0.6.0')`).Scan(&running)
+		err := db.QueryRow(ctx, `
+			SELECT EXISTS (SELECT FROM live_processes WHERE release = '0.6.0') OR EXISTS (SELECT FROM earlier_release_accounts)`).Scan(&running)
 		if due = due || running; err != nil || !due {
 			return err
 		}
