@@ -82,6 +82,11 @@ func TestReleases(t *testing.T) {
 			{"Confirmations", testConfirmations, "eb30429c"},
 			{"RepeatedCharges", testRepeatedCharges, "eb30429c"},
 			{"IncrementalCloses", testIncrementalCloses, "eb30429c"},
+			{"EndedStops", testEndedStops, "313967a8"},
+			{"OperatorsCancellation", testOperatorsCancellation, "313967a8"},
+			{"ConfirmedAddresses", testConfirmedAddresses, "313967a8"},
+			{"WithdrawnClaims", testWithdrawnClaims, "313967a8"},
+			{"VoidsWithNothingToRefund", testVoidsWithNothingToRefund, "313967a8"},
 		} {
 			if includes(t, released, check.since) {
 				run(check.name, check.run)

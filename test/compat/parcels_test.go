@@ -95,7 +95,8 @@ func testCancelledLabels(t *testing.T, released string) {
 }
 
 // testRefusedVoids upgrades with five labels that the carrier has refused to void. The two whose orders are cancelled,
-// before or after the refusal, must stay out of waves. Of the others, only the one that has not been handed over needs a confirmation.
+// before or after the refusal, must stay out of waves. Of the others, the one that has not been handed over needs a confirmation.
+// The two that have been handed over need one only if the release already asked for it.
 func testRefusedVoids(t *testing.T, released string) {
 	sim, h := startSimulator(t, trackedKind), newHistory()
 	s := newStack(t, released, sim.carriersFile, "WAYBILL_CONSOLE=true")
@@ -107,8 +108,7 @@ func testRefusedVoids(t *testing.T, released string) {
 	s.scan(sim, scanned)
 	s.cancelOrder(cancelledBefore)
 	for _, label := range []response{cancelledAfter, kept, manifested, scanned} {
-		s.send(http.MethodDelete, s.url+label.location, order{})
-		s.awaitVoidState(label, "refused")
+		s.requestVoid(label, "refused")
 	}
 	s.cancelOrder(cancelledAfter)
 	for _, label := range []response{cancelledBefore, cancelledAfter, kept} {
@@ -116,6 +116,16 @@ func testRefusedVoids(t *testing.T, released string) {
 		s.await("the label is tracked", func() bool { return s.scanState(label) == "not_scanned" })
 		h.read(s, label.location, intentPath(label))
 	}
+	unconfirmed, ready, handedOverNeeds := []response{kept}, []response{manifested}, "<nil>"
+	if includes(t, released, "313967a8") {
+		unconfirmed, ready, handedOverNeeds = []response{kept, manifested}, nil, "[void_refused]"
+	}
+	requireHandedOver := func() {
+		for _, label := range []response{manifested, scanned} {
+			require.Equal(t, handedOverNeeds, s.labelField(label, "needs_confirmation"))
+		}
+	}
+	requireHandedOver()
 
 	s.switchTo(current) // The release's worker refreshes the lists once more.
 	s.awaitTrue(`NOT EXISTS (SELECT FROM stale_marks)`)
@@ -123,19 +133,17 @@ func testRefusedVoids(t *testing.T, released string) {
 	h.requireUnchanged(s)
 	c := s.signIn()
 	s.await("the label is listed", func() bool { return len(c.listed("unconfirmed")) > 0 })
-	require.Equal(t, trackingNumbers(kept), c.listed("unconfirmed"))
+	require.ElementsMatch(t, trackingNumbers(unconfirmed...), c.listed("unconfirmed"))
 	require.Equal(t, "[void_refused]", s.labelField(kept, "needs_confirmation"))
-	for _, label := range []response{manifested, scanned} {
-		require.NotContains(t, s.get(s.url+label.location).body, "needs_confirmation")
-	}
+	requireHandedOver()
 	for _, label := range []response{cancelledBefore, cancelledAfter} {
 		require.Equal(t, "[cancelled]", s.labelField(label, "do_not_ship"))
 	}
 	replacement := s.buyVersion(1, 2)
 	require.Equal(t, replacement.field("label_id"), s.labelField(cancelledBefore, "replaced_by"))
-	require.ElementsMatch(t, trackingNumbers(manifested, replacement), c.nextWave())
-	c.submit(http.StatusOK, "/labels/confirm", "item="+kept.field("intent_id"))
-	require.Equal(t, trackingNumbers(kept), c.nextWave())
+	require.ElementsMatch(t, trackingNumbers(append(ready, replacement)...), c.nextWave())
+	c.confirm(unconfirmed...)
+	require.ElementsMatch(t, trackingNumbers(unconfirmed...), c.nextWave())
 	require.Len(t, sim.charged(), 6)
 	require.Len(t, sim.Entries(), 6, "no void")
 }
@@ -155,20 +163,15 @@ func testConfirmations(t *testing.T, released string) {
 		require.Equal(t, "[earlier_held]", s.labelField(earlierHeld, "needs_confirmation"))
 		return []response{laterVoided, earlierHeld}
 	}
-	confirm := func(labels []response) {
-		for _, label := range labels {
-			c.submit(http.StatusOK, "/labels/confirm", "item="+label.field("intent_id"))
-		}
-	}
 	confirmed, waiting := buyUnconfirmed(10), buyUnconfirmed(20)
-	confirm(confirmed)
+	c.confirm(confirmed...)
 	h.read(s, confirmed[0].location, confirmed[1].location, waiting[0].location, waiting[1].location)
 
 	s.upgrade()
 	h.requireUnchanged(s)
 	require.ElementsMatch(t, trackingNumbers(confirmed...), c.nextWave())
 	require.ElementsMatch(t, trackingNumbers(waiting...), c.listed("unconfirmed"))
-	confirm(waiting)
+	c.confirm(waiting...)
 	require.ElementsMatch(t, trackingNumbers(waiting...), c.nextWave())
 
 	s.void(s.buyVersion(10, 3).location)
