@@ -6,8 +6,8 @@ import (
 	"waybill/carrier/carriertest"
 )
 
-// TestWhatPassesCheckIsTaken, and found again as what was ordered.
-func TestWhatPassesCheckIsTaken(t *testing.T) {
+// A lookup must also find each label as it was ordered.
+func TestEasyPostSellsWhatPassesCheck(t *testing.T) {
 	t.Parallel()
 	edges := carriertest.Edges{
 		Services: []string{"GroundAdvantage", "Priority", "Express"},

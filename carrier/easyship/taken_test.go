@@ -12,8 +12,8 @@ import (
 	"waybill/carrier/sim/simserver"
 )
 
-// TestWhatPassesCheckIsTaken: and a look-up then tells what was bought.
-func TestWhatPassesCheckIsTaken(t *testing.T) {
+// A lookup must also report what was bought.
+func TestEasyshipSellsWhatPassesCheck(t *testing.T) {
 	t.Parallel()
 	edges := carriertest.Edges{
 		Services: []string{"ground"},

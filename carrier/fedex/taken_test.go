@@ -10,7 +10,7 @@ import (
 	"waybill/carrier/carriertest"
 )
 
-func TestWhatPassesCheckIsTaken(t *testing.T) {
+func TestFedExSellsWhatPassesCheck(t *testing.T) {
 	t.Parallel()
 	edges := carriertest.Edges{
 		Services: []string{

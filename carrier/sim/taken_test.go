@@ -13,8 +13,8 @@ import (
 	"waybill/carrier/sim/simserver"
 )
 
-// TestWhatPassesCheckIsTaken: and a look-up then tells the same address, which adopting a label depends on.
-func TestWhatPassesCheckIsTaken(t *testing.T) {
+// A lookup must also report the same address, because adopting a label depends on it.
+func TestSimSellsWhatPassesCheck(t *testing.T) {
 	t.Parallel()
 	b := newBench(t, simserver.Keyed, classes()[simserver.Keyed])
 	carriertest.Takes(t, b, drawShipment, func(rt *rapid.T, p carrier.Purchase) {

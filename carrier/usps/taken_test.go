@@ -7,7 +7,7 @@ import (
 	"waybill/carrier/sim/simserver"
 )
 
-func TestWhatPassesCheckIsTaken(t *testing.T) {
+func TestUSPSSellsWhatPassesCheck(t *testing.T) {
 	t.Parallel()
 	edges := carriertest.Edges{
 		Services: []string{"USPS_GROUND_ADVANTAGE", "PRIORITY_MAIL", "PRIORITY_MAIL_EXPRESS"},

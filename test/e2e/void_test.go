@@ -68,10 +68,10 @@ func (o order) reprint() order {
 	return o
 }
 
-// TestReprintVoidsThePreviousLabel: the worker dies while a reprint is at the carrier, which has charged for it.
+// TestWorkerKilledDuringAReprint: the worker dies while a reprint is at the carrier, which has charged for it.
 // By the carrier's own ledger, the label before is void after the reprint was sold; where nobody knows whether it
 // was, the label before lives.
-func TestReprintVoidsThePreviousLabel(t *testing.T) {
+func TestWorkerKilledDuringAReprint(t *testing.T) {
 	t.Parallel()
 	for _, class := range classes {
 		t.Run(string(class), func(t *testing.T) {

@@ -10,9 +10,8 @@ import (
 	"waybill/internal/platform/pgcluster"
 )
 
-// TestClock: the server's clock is wrong by what was asked for, in sessions that were there before
-// and over a restart, and nothing else of it changes.
-func TestClock(t *testing.T) {
+// The offset applies to existing sessions too, and lasts through a restart.
+func TestSetClockShiftsTheServersTime(t *testing.T) {
 	t.Parallel()
 	c := StartWithClock(t)
 	connect := func() *pgx.Conn {

@@ -41,7 +41,7 @@ func (v *visitor) refuses(status int, message, path string, pairs ...string) res
 	return page
 }
 
-func TestAllocateCredit(t *testing.T) {
+func TestAllocateCreditForm(t *testing.T) {
 	t.Parallel()
 	v := clerk(t)
 	v.sees("/credits", "No credits to allocate")

@@ -35,7 +35,7 @@ func TestPaymentConfirmationsAndDifferences(t *testing.T) {
 	v.sees(path, "Reversed the difference of 0.20 USD.", "To pay 0.20 USD")
 }
 
-func TestRefundOnAWithdrawnInvoice(t *testing.T) {
+func TestRefundFormOfAWithdrawnInvoice(t *testing.T) {
 	t.Parallel()
 	v := clerk(t)
 	path := v.bill("A1", today(), "USD", fee(1000))
