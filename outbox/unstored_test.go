@@ -61,6 +61,10 @@ func TestRefusedLabelsUseTheDoubtBudget(t *testing.T) {
 			for range 2 * policy.DefaultDoubtBudget {
 				_, id := b.accepted()
 				_ = b.work(id) // The job ends, fails or is parked.
+				// The backoff of a long outage lets no trial become due on a slow machine.
+				if b.carrier.charges() == 1+idleWindow {
+					b.exec(`UPDATE dispatch_accounts SET memory = memory || jsonb_build_object('down_at', now() - interval '1 hour')`)
+				}
 			}
 			require.Equal(t, 1+idleWindow, b.carrier.charges())
 			require.Equal(t, "carrier_down", b.waiting(b.parked()).Reason)

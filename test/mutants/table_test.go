@@ -198,9 +198,9 @@ var table = []mutant{
 			{`	req.GetBody = nil
 `, `	req.GetBody = func() (io.ReadCloser, error) { return newSealedBody(body), nil }
 `},
-			{`	"errors"
-`, `	"errors"
-	"io"
+			{`	"net/http"
+`, `	"io"
+	"net/http"
 `},
 		},
 		"./carrier/sim", "TestConformance/keyed/DyingConnectionIsNotTriedAgain",
@@ -265,7 +265,7 @@ var table = []mutant{
 	},
 	{
 		"a lost answer was never sent", "carrier/internal/carrierhttp/send.go",
-		one(`if body.Seal() {`, `if body.Seal() || ctx.Err() == nil {`),
+		one(`if body.Seal() {`, `if body.Seal() || err.(transportError).ended == nil {`),
 		"./carrier/sim", "TestConformance/blind/DyingConnectionIsNotTriedAgain",
 		"an error is no proof that nothing was bought",
 	},
@@ -742,6 +742,32 @@ var table = []mutant{
 		one(`SET next_at = clock_timestamp() + make_interval(secs => $3)`, `SET next_at = now() + make_interval(secs => 0 * $3)`),
 		"./webhook", "TestSendAgain/WhenItIsNotWrittenDownWhatBecameOfIt",
 		"two workers would send everything twice",
+	},
+	{
+		"a probe repeats a refused event", "webhook/health.go",
+		one(`if e.failures > 0 || e.recovering {`, `if e.recovering && e.failures == 0 {`),
+		"./webhook", "TestOtherEventsArriveWithinOneRest/600_get_422",
+		"a few refused events would block all others",
+	},
+	{
+		"a receiver that is down gets every new event", "webhook/health.go",
+		one(`h.allowance--`, `h.allowance = atOnce`),
+		"./webhook", "TestAReceiverThatIsDownGetsOnlyProbes/503",
+		"it would be flooded",
+	},
+
+	// Labels that cannot be stored.
+	{
+		"a refused label counts as a sale", "outbox/internal/purchase/unstored.go",
+		one(`= policy.NeedsReview, codeNotStored`, `= policy.Sold, codeNotStored`),
+		"./outbox", "TestRefusedLabelsUseTheDoubtBudget/TheLabelIsRefused",
+		"a blind account would buy its whole backlog and lose it",
+	},
+	{
+		"a waiting label loses its permit", "outbox/internal/purchase/attempt.go",
+		one(`defer a.pass.Permit.Hold(ctx, ticketKey(&a.Lease.IntentID))()`, `a.pass.Permit.Hold(ctx, ticketKey(&a.Lease.IntentID))()`),
+		"./outbox", "TestALabelThatWaitsToBeStoredKeepsItsPlaceInFlight/MissingPrivilege",
+		"more labels would be bought after every lease",
 	},
 
 	// Restores and upgrades.
