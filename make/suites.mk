@@ -6,9 +6,10 @@ CONCURRENT := ./outbox/... ./webhook ./caller ./document/... ./migrations ./reco
 	./carrier/internal/... ./carrier/sim/simserver/... ./carrier/usps ./internal/transport/httpapi ./internal/transport/grpcapi ./internal/order/printing \
 	./internal/platform/... ./internal/worker/... ./internal/cli/api ./internal/cli/carriersim ./internal/cli/dev \
 	./test/load ./test/pgrig ./test/testdb
+RACE_PACKAGES = $(PACKAGES:./...=$(CONCURRENT))
 
 test-race: test-tools c-compiler ## Run the concurrent packages under the race detector (PACKAGES=)
-	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GOTEST) -race -shuffle=on -parallel=4 $(PACKAGES:./...=$(CONCURRENT)) $(TESTFLAGS)
+	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GOTEST) -race -shuffle=on -parallel=4 $(RACE_PACKAGES) $(TESTFLAGS)
 
 test-crash: test-tools ## Run the short crash matrix
 	$(GOTEST) -tags faultinject -shuffle=on ./test/crash ./internal/platform/fault $(TESTFLAGS)
@@ -17,13 +18,15 @@ LONG := $(shell grep '^Test' test/long-tests.txt | paste -sd '|' -)
 LONG_PACKAGES = $(sort $(dir $(shell grep -rlE --include='*_test.go' '^func ($(LONG))\>' .)))
 
 # make test-race includes the long tests of its packages.
-RACED = $(if $(filter test-race,$(ALL_SUITES)),$(subst /.../,/%,$(CONCURRENT:=/)))
+RACED = $(if $(filter test-race,$(ALL_SUITES)),$(subst /.../,/%,$(RACE_PACKAGES:=/)))
 
 # The end-to-end tests run alone, because they put real processes with short leases under load.
-test-long: test-tools c-compiler python ## Run the tests in test/long-tests.txt, such as chaos and upgrades
+test-long: test-tools c-compiler python ## Run the tests in test/long-tests.txt, such as chaos and upgrades (WITHOUT=./test/e2e)
 	scripts/need psql postgresql-client curl curl
 	@$(GOTEST) -run '^($(LONG))$$' $(filter-out ./test/e2e/ $(RACED),$(LONG_PACKAGES)) $(TESTFLAGS)
+ifeq ($(filter ./test/e2e,$(WITHOUT)),)
 	@$(GOTEST) -run '^($(LONG))$$' ./test/e2e $(TESTFLAGS)
+endif
 
 # Only make conformance reads the vendors' files.
 unexport VENDOR_DATA RECORDINGS
