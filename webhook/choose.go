@@ -51,7 +51,7 @@ func (s *Sender) candidates(ctx context.Context, id uuid.UUID) (found []candidat
 
 // choose returns the events that are least like those that have failed. It considers only the ready events with the
 // fewest failures, and ranks them in three ways: by position, by when their type last failed, and by when their shop did.
-// The rankings take turns until there are size events. Each gives at least its best, so a probe has up to three.
+// The rankings take turns until there are size events. Each gives at least its best, even if size is smaller.
 //
 // The position is normally newest first. If the newest event has failed already, every second probe uses the random order
 // of the events' ids instead, because a long run of refused events would otherwise hide all that came before it.

@@ -240,7 +240,7 @@ func (s *Sender) record(ctx context.Context, id uuid.UUID, tries []try) error {
 		WHERE d.endpoint_id = t.endpoint_id AND d.event_id = t.event_id AND d.ended_at IS NULL`,
 		append([]any{replan}, results.Args()...)...)
 	if err != nil {
-		return fmt.Errorf("writing down what became of %d events for endpoint %s: %w", len(tries), id, err)
+		return fmt.Errorf("storing the results of %d events for endpoint %s: %w", len(tries), id, err)
 	}
 	return nil
 }

@@ -20,6 +20,11 @@ const (
 	// recoveryTime is how long after a failure the events are still chosen instead of taken in order. The oldest events
 	// may be the ones that the receiver refuses, so a batch of them would end the recovery.
 	recoveryTime = 10 * time.Second
+
+	// A probe may have one event for each restPerProbe of the rest before it, so the receiver gets no more requests per
+	// minute than during the first, short rests.
+	restPerProbe = 7500 * time.Millisecond
+	largestProbe = int(longestRest / restPerProbe)
 )
 
 // health is what a worker remembers of an endpoint's failures. Only the job that has entered the endpoint uses it.
@@ -53,7 +58,7 @@ func (s *Sender) next(ctx context.Context, e endpoint, size int) (due []delivery
 			return nil, false, err
 		}
 		if e.failures > 0 {
-			size = max(1, min(size, s.healthOf(e).allowance, countNew(candidates)))
+			size = min(size, sizeAfterRest(e, s.healthOf(e).allowance, candidates))
 		}
 		if due, err := s.takeChosen(ctx, e.id, choose(candidates, size, e.failures)); err != nil || len(due) > 0 {
 			return due, true, err
@@ -63,13 +68,25 @@ func (s *Sender) next(ctx context.Context, e endpoint, size int) (due []delivery
 	return due, len(due) == size, err
 }
 
-func countNew(candidates []candidate) (n int) {
+// sizeAfterRest returns how many events a failing endpoint gets. While it has an allowance, it gets new events up to that.
+// A probe is larger than one event only if events have arrived behind those that failed, because the newest may be refused too.
+func sizeAfterRest(e endpoint, allowance int, candidates []candidate) int {
+	var newestFailed time.Time
 	for _, c := range candidates {
-		if c.Ready && c.Failures == 0 {
-			n++
+		if c.Failures > 0 {
+			newestFailed = later(newestFailed, c.DueSince)
 		}
 	}
-	return n
+	var untried, arrived int
+	for _, c := range candidates {
+		if c.Ready && c.Failures == 0 {
+			if untried++; c.DueSince.After(newestFailed) {
+				arrived++
+			}
+		}
+	}
+	probe := min(int(probeRetries.Delay(e.failures-1)/restPerProbe), largestProbe)
+	return max(1, min(allowance, untried), min(probe, arrived))
 }
 
 // blamesEndpoint reports whether a batch counts as a failure of the endpoint. An event that a working endpoint refuses

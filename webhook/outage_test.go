@@ -74,6 +74,7 @@ func TestGivingUp(t *testing.T) {
 		id, _ := w.endpoint(r.url)
 		probe := func(failures int) {
 			w.exec(`UPDATE webhook_endpoints SET failures = $1::integer - 1, rests_until = NULL`, failures)
+			w.exec(`UPDATE webhook_deliveries SET next_at = now() WHERE state = 'due' AND failures > 0`)
 			w.ring(id)
 			w.sweep()
 		}

@@ -216,13 +216,15 @@ func TestAReceiverThatIsDownGetsOnlyProbes(t *testing.T) {
 				p.add(5, good)
 				p.rest()
 			}
-			require.LessOrEqual(t, len(p.receiver.all()), atOnce+1)
+			require.LessOrEqual(t, len(p.receiver.all()), atOnce+largestProbe)
 			p.add(200, good)
+			require.LessOrEqual(t, p.rest(), largestProbe)
 			for range 5 {
 				require.Equal(t, 1, p.rest())
 			}
 			p.add(20, good, kind{eventType: "label.voided"}, kind{eventType: "intent.failed", shop: "north"}, kind{eventType: "test", shop: "south"})
 			p.sender = p.newSender(zap.NewNop(), loopback...)
+			require.LessOrEqual(t, p.rest(), largestProbe)
 			for range 5 {
 				require.LessOrEqual(t, p.rest(), 3)
 			}
@@ -256,4 +258,20 @@ func TestTheLogSaysWhenAnEndpointStartsAndStopsFailing(t *testing.T) {
 	require.Equal(t, "a webhook endpoint is failing", entries[0].Message)
 	require.Equal(t, map[string]any{"endpoint_id": p.id.String(), "error": "refused with 422"}, entries[0].ContextMap())
 	require.Equal(t, "a webhook endpoint accepts events again", entries[1].Message)
+}
+
+func TestAProbeAfterALongRestSamplesTheEventsThatHaveArrived(t *testing.T) {
+	t.Parallel()
+	p := newPicky(t, http.StatusInternalServerError, isPoisoned)
+	p.add(50, poisoned)
+	p.rest()
+	for range 8 {
+		require.Equal(t, 1, p.rest(), "nothing has arrived")
+	}
+	p.add(500, poisoned)
+	require.Equal(t, largestProbe, p.rest())
+
+	p.add(3, good, poisoned, poisoned, poisoned, poisoned)
+	p.rest()
+	require.Positive(t, p.accepted.Load())
 }

@@ -89,7 +89,7 @@ func (s *Sender) Work(ctx context.Context, job *river.Job[outbox.SendEvents]) (a
 	}
 	if err != nil {
 		// River need not retry, because RequeueEvents soon enqueues a job for the events that are due.
-		s.cfg.Logger.Warn("events wait for the next ring", zap.Stringer("endpoint_id", id), zap.Error(err))
+		s.cfg.Logger.Warn("sending events was interrupted; they will be tried again", zap.Stringer("endpoint_id", id), zap.Error(err))
 	}
 	return nil
 }
