@@ -204,7 +204,7 @@ func New(ctx context.Context, db *pgxpool.Pool, cfg Config) (*Outbox, error) {
 		scans:   &admission.ConnLimiter{Pool: conns, Class: connlimit.Slow},
 		changes: &admission.ConnLimiter{Pool: conns, Class: connlimit.Short},
 	}
-	o.txn.Log = monitor.NewLog(cfg.Logger, "orders cannot be updated, because Postgres is unreachable, slow or locked; run waybill doctor", "orders can be updated again")
+	o.txn.Log = monitor.NewLog(cfg.Logger, "orders cannot be updated in Postgres; run waybill doctor", "orders can be updated again")
 	o.txn.Notifier = &notify.Sender{
 		DB: db, Log: monitor.NewLog(cfg.Logger, "Postgres refuses notifications, so each order takes up to two seconds longer", "notifications can be sent again"),
 	}

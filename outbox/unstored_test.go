@@ -155,3 +155,46 @@ func TestALabelThatWaitsToBeStoredKeepsItsPlaceInFlight(t *testing.T) {
 		})
 	}
 }
+
+func TestALabelThatIsRefusedBeyondItsLeaseIsKeptForReview(t *testing.T) {
+	t.Parallel()
+	for name, stops := range map[string]bool{"TheWorkerStops": true, "TheCauseIsRemoved": false} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			core, logs := observer.New(zap.InfoLevel)
+			clock := newTestClock()
+			b := setupOn(t, testdb.Pool(t, testdb.URL(t)), newFakeCarrier(t, blind), func(c *Config) { c.Now, c.Logger = clock.now, zap.New(core) })
+			stop := func() { require.NoError(t, b.box.intents.Close(context.WithoutCancel(t.Context()))) }
+			t.Cleanup(stop)
+			other := setupOn(t, b.db, b.carrier)
+			b.refuse("42501", "labels")
+			_, id := b.accepted()
+			result := make(chan error, 1)
+			go func() { result <- b.work(id) }()
+			require.Eventually(t, func() bool {
+				return logs.FilterMessageSnippet("waiting to be stored").FilterFieldKey("carrier_label_id").Len() == 1
+			}, time.Minute, time.Millisecond)
+			require.Zero(t, b.unstored())
+
+			b.expireLease(id)
+			require.NoError(t, other.work(id))
+			clock.pass(2 * time.Minute)
+			require.Eventually(t, func() bool { return b.unstored() == 1 }, time.Minute, time.Millisecond)
+			require.Equal(t, SettledByPerson, b.row(id).SettledBy)
+			require.Equal(t, 1, b.count(`
+				SELECT count(*) FROM carrier_calls AS c JOIN kept_documents AS k USING (intent_id, tracking_no) WHERE c.outcome = 'bought'`))
+
+			if stops {
+				stop()
+				require.Error(t, <-result)
+			} else {
+				b.stopRefusing()
+				require.NoError(t, <-result)
+				require.Equal(t, Purchased, b.row(id).State)
+				require.Equal(t, 1, b.count(`SELECT count(*) FROM label_documents`))
+			}
+			require.InDelta(t, 1, b.unstored(), 0)
+			require.Equal(t, 1, b.carrier.charges())
+		})
+	}
+}

@@ -764,7 +764,7 @@ var table = []mutant{
 		"a blind account would buy its whole backlog and lose it",
 	},
 	{
-		"a waiting label loses its permit", "outbox/internal/purchase/attempt.go",
+		"a waiting label loses its permit", "outbox/internal/purchase/unstored.go",
 		one(`defer a.pass.Permit.Hold(ctx, ticketKey(&a.Lease.IntentID))()`, `a.pass.Permit.Hold(ctx, ticketKey(&a.Lease.IntentID))()`),
 		"./outbox", "TestALabelThatWaitsToBeStoredKeepsItsPlaceInFlight/MissingPrivilege",
 		"more labels would be bought after every lease",

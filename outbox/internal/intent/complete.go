@@ -31,10 +31,11 @@ const labelPatience = 10 * time.Minute
 
 // Complete stores an attempt's result and ends its lease. It retries until the lease's deadline. With a label, it
 // retries for much longer, because the label is paid for and a blind carrier cannot be asked for it again.
-func (s *Store) Complete(ctx context.Context, r *Result, deadline time.Time) (Completion, error) {
-	patience := deadline.Sub(s.cfg.Now())
+// It passes the error of each failed try to failed. If the database refuses the label, r's conclusion becomes a manual review.
+func (s *Store) Complete(ctx context.Context, r *Result, deadline time.Time, failed func(error)) (Completion, error) {
+	patience := retries{limit: deadline.Sub(s.cfg.Now()), failed: failed}
 	if r.Conclusion.Label != nil {
-		patience = max(patience, labelPatience)
+		patience.limit = max(patience.limit, labelPatience)
 	}
 	_, span := tracing.Start(ctx, "commit result")
 	completion, err := s.completeWithin(ctx, r, patience)
@@ -45,13 +46,21 @@ func (s *Store) Complete(ctx context.Context, r *Result, deadline time.Time) (Co
 	return completion, err
 }
 
+// retries says for how long a result is retried, and whom to tell of each failure.
+type retries struct {
+	limit  time.Duration
+	failed func(error)
+}
+
 // errFenced makes completeWithin try again while another attempt holds the intent of a label that was bought.
 var errFenced = errors.New("another attempt holds the intent")
 
-func (s *Store) completeWithin(ctx context.Context, r *Result, patience time.Duration) (completion Completion, err error) {
+func (s *Store) completeWithin(ctx context.Context, r *Result, patience retries) (completion Completion, err error) {
 	paid := r.Conclusion.Label != nil
 	err = backoff.Retry(func() (err error) {
-		completion, err = s.TryComplete(ctx, *r)
+		if completion, err = s.TryComplete(ctx, *r); err != nil {
+			patience.failed(err)
+		}
 		switch {
 		case err == nil && completion == Fenced && paid:
 			return errFenced
@@ -62,7 +71,7 @@ func (s *Store) completeWithin(ctx context.Context, r *Result, patience time.Dur
 		default:
 			return backoff.Permanent(err)
 		}
-	}, backoff.WithContext(retryFor(patience, 5*time.Second), ctx))
+	}, backoff.WithContext(retryFor(patience.limit, 5*time.Second), ctx))
 	if errors.Is(err, errFenced) {
 		return completion, nil
 	}

@@ -44,9 +44,6 @@ type Result struct {
 	// Relocation moves a call that a restore may have lost to another account, or is nil.
 	Relocation *Relocation
 
-	// Refusal is set by [Store.Complete] if the database has refused the label. Conclusion is then a manual review.
-	Refusal error
-
 	// earlierCall is the token of the call that a lookup asked about. It is uuid.Nil for the attempt's own call.
 	earlierCall uuid.UUID
 

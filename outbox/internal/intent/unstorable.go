@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
@@ -19,7 +18,7 @@ import (
 // completeUnstorable handles a label that the database has refused. The usual cause is that the carrier has reused
 // an id: a sandbox may give every label the same one, and production reuses those of old labels. Otherwise the intent
 // needs manual review, because it was charged.
-func (s *Store) completeUnstorable(ctx context.Context, r *Result, patience time.Duration, refusal error) (Completion, error) {
+func (s *Store) completeUnstorable(ctx context.Context, r *Result, patience retries, refusal error) (Completion, error) {
 	if r.Conclusion.Label.Test {
 		r.idSuffix = "~" + r.LabelID.String()
 	}
@@ -37,7 +36,6 @@ func (s *Store) completeUnstorable(ctx context.Context, r *Result, patience time
 	if code == "labels_carrier_label" {
 		message = "Another order already has a label with this id. If the account is a sandbox, set sandbox: true."
 	}
-	r.Refusal = refusal
 	r.Conclusion = machine.Conclusion{
 		State: machine.InDoubt, SettledBy: machine.SettledByPerson, Reason: machine.BoughtOtherwise, Follow: machine.Stop,
 		Evidence: []machine.Evidence{{
@@ -58,4 +56,21 @@ func (s *Store) releaseReusedID(ctx context.Context, r *Result) (released bool) 
 		s.cfg.Logger.Warn("the id of an old label could not be released for reuse", zap.Stringer("intent_id", r.Lease.IntentID), zap.Error(err))
 	}
 	return err == nil && released
+}
+
+// NoteUnstored adds a label to its intent's timeline and keeps its documents, as for any result that has outlasted its lease.
+// The label can still be stored afterwards.
+func (s *Store) NoteUnstored(ctx context.Context, r *Result) error {
+	return s.cfg.Txn.InPlainTx(ctx, func(ctx context.Context, tx pgx.Tx) error {
+		late := []*lateResult{{Result: r}}
+		if err := lockSold(ctx, tx, late); err != nil {
+			return err
+		}
+		if err := readLate(ctx, tx, late); err != nil || late[0].stored || late[0].final {
+			return err
+		}
+		var w writes
+		w.addEvidence(late[0], Fenced)
+		return s.write(ctx, tx, &w)
+	})
 }

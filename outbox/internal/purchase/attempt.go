@@ -1,7 +1,6 @@
 package purchase
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"net/http"
@@ -14,7 +13,6 @@ import (
 	"waybill/internal/platform/fault"
 	"waybill/internal/platform/groupcommit"
 	"waybill/internal/platform/tracing"
-	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/failover"
 	"waybill/outbox/internal/intent"
 	"waybill/outbox/internal/machine"
@@ -158,17 +156,11 @@ func (a *Attempt) Complete(ctx context.Context, conclusion machine.Conclusion) e
 	if conclusion.Label != nil && a.pass.Account.blind() {
 		ctx = groupcommit.WithUrgency(ctx, groupcommit.Immediate) // Until the commit, only this process knows of the label.
 	}
-	if a.pass.report.Verdict == policy.Sold && a.pass.Account.blind() {
-		defer a.pass.Permit.Hold(ctx, ticketKey(&a.Lease.IntentID))()
-	}
 	result := a.Result(conclusion, a.cfg.Now())
 	result.JobID, result.Choices, result.Relocation = a.jobID, a.quoted, a.relocation
 	result.Staged = result.Files()
 	a.cfg.Documents.Stage(ctx, result.Staged, a.timeLeft()) // A document is durable before the commit that announces it.
-	completion, err := a.cfg.Intents.Complete(ctx, result, a.Deadline)
-	if label, cause := cmp.Or(conclusion.Label, a.pass.report.Result.Label), cmp.Or(result.Refusal, err); label != nil && cause != nil {
-		a.reportUnstored(label, cause, err == nil)
-	}
+	completion, err := a.store(ctx, result)
 	if err != nil {
 		return fmt.Errorf("completing label intent %s: %w", a.Lease.IntentID, err)
 	}
