@@ -108,8 +108,8 @@ func TestDoctorFindsFaultsInThePurchasePath(t *testing.T) {
 			`FAIL  claim and complete as role ROLE: claim: .*\n.*GRANT EXECUTE ON FUNCTION pg_postmaster_start_time\(\) TO ROLE;`,
 		},
 		"FunctionOfAPlannedStatement": {
-			"worker", `REVOKE EXECUTE ON FUNCTION pg_backend_pid FROM PUBLIC`,
-			`FAIL  claim and complete as role ROLE: complete: .*\n.*GRANT EXECUTE ON FUNCTION pg_backend_pid\(\) TO ROLE;`,
+			"worker", `REVOKE EXECUTE ON FUNCTION date_bin(interval, timestamptz, timestamptz) FROM PUBLIC`,
+			`FAIL  claim and complete as role ROLE: complete: .*\n.*GRANT EXECUTE ON FUNCTION date_bin\(interval,timestamp with time zone,.*\) TO ROLE;`,
 		},
 		"Trigger": {
 			"both", raise + `CREATE TRIGGER audit AFTER INSERT ON labels FOR EACH ROW EXECUTE FUNCTION audit()`,
