@@ -21,8 +21,8 @@ const (
 	// may be the ones that the receiver refuses, so a batch of them would end the recovery.
 	recoveryTime = 10 * time.Second
 
-	// A probe may have one event for each restPerProbe of the rest before it, so the receiver gets no more requests per
-	// minute than during the first, short rests.
+	// A probe may have one event for each restPerProbe of the rest before it, so a receiver that stays down gets about as
+	// many requests a minute as during the first, short rests.
 	restPerProbe = 7500 * time.Millisecond
 	largestProbe = int(longestRest / restPerProbe)
 )

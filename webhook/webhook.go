@@ -10,7 +10,7 @@
 //
 //   - New events go before retries, and a retry that a working endpoint refuses again does not count against it.
 //   - An endpoint that accepts nothing of a batch rests, for twice as long each time and for up to a minute.
-//   - After a rest it gets all new events, until it has refused 32 in a row. From then on it gets only probes.
+//   - After a rest it gets all new events, until it has refused 32 in a row. From then on it gets only probes of a few events.
 //   - A probe, and the batches after a recovery, use the events that are least like those that have failed.
 //
 // An endpoint can also be a Kafka topic. It shares the tables, the log and redelivery, but [Sender.Publish] delivers its
