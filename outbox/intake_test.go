@@ -200,12 +200,7 @@ func (b *testBundle) bulkJob(id uuid.UUID) *river.Job[BuyLabel] {
 func TestWorkersAreToldOfCommittedJobsOnly(t *testing.T) {
 	t.Parallel()
 	b := setup(t, keyed)
-	conn, err := b.db.Acquire(t.Context())
-	require.NoError(t, err)
-	listener := conn.Hijack()
-	t.Cleanup(func() { _ = listener.Close(context.WithoutCancel(t.Context())) })
-	_, err = listener.Exec(t.Context(), "LISTEN "+notify.JobsChannel)
-	require.NoError(t, err)
+	listener := b.listener(notify.JobsChannel)
 
 	failed := errors.New("rolled back")
 	require.ErrorIs(t, b.box.txn.InPlainTx(t.Context(), func(ctx context.Context, tx pgx.Tx) error {

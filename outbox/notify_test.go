@@ -35,6 +35,17 @@ func (b *testBundle) await(first Answer) <-chan Answer {
 	return response
 }
 
+// listener returns a connection of its own that receives a channel's notifications.
+func (b *testBundle) listener(channel string) *pgx.Conn {
+	b.t.Helper()
+	pooled, err := b.db.Acquire(b.t.Context())
+	require.NoError(b.t, err)
+	conn := pooled.Hijack()
+	b.t.Cleanup(func() { _ = conn.Close(context.WithoutCancel(b.t.Context())) })
+	testdb.Exec(b.t, conn, "LISTEN "+channel)
+	return conn
+}
+
 func TestNoTransactionNeedsANotification(t *testing.T) {
 	t.Parallel()
 	db := testdb.Pool(t, testdb.URL(t))
@@ -78,11 +89,7 @@ func TestNoTriggerSendsANotification(t *testing.T) {
 func TestOnlyACommittedResultIsNotified(t *testing.T) {
 	t.Parallel()
 	b := setup(t, keyed)
-	conn, err := b.db.Acquire(t.Context())
-	require.NoError(t, err)
-	listener := conn.Hijack()
-	t.Cleanup(func() { _ = listener.Close(context.WithoutCancel(t.Context())) })
-	testdb.Exec(t, listener, "LISTEN "+waiters.Channel)
+	listener := b.listener(waiters.Channel)
 
 	_, rolledBack := b.accepted()
 	result, failed := bought(b.claim(rolledBack)), errors.New("rolled back")
