@@ -41,6 +41,17 @@ type Shot struct {
 type Source struct {
 	Key       string // its API key
 	PerSecond float64
+
+	// Wave, if set, is the length of a cycle in which the source sends at twice its rate, and then rests for as long.
+	Wave time.Duration
+}
+
+// sendsAt returns when the source sends the order that would be due at a constant rate.
+func (s Source) sendsAt(due time.Duration) time.Duration {
+	if s.Wave == 0 {
+		return due
+	}
+	return due - due%s.Wave/2
 }
 
 // Load sends orders to one API. Set its fields before it begins.
@@ -61,6 +72,9 @@ type Load struct {
 
 	addr    string
 	maxIdle time.Duration
+
+	// observe, if set, receives each shot, which is then not kept.
+	observe func(Shot)
 }
 
 // shotTimeout is when an answer is no longer waited for, beyond what the caller asked to wait.
@@ -93,7 +107,11 @@ func (l *Load) fire(c *conn, began time.Time, s Shot, key string) {
 	if s.Status != 0 { // By the wall clock, which is the one that stamps arrivals.
 		s.Took = time.Duration(c.arrived.last.UnixNano()-began.UnixNano()) - s.Meant
 	}
-	c.shots = append(c.shots, s)
+	if l.observe != nil {
+		l.observe(s)
+	} else {
+		c.shots = append(c.shots, s)
+	}
 	c.used = time.Now()
 	if s.Status == 0 {
 		l.renew(c)

@@ -2,6 +2,8 @@ package load
 
 import (
 	"context"
+	"errors"
+	"math"
 	"slices"
 	"sync"
 	"time"
@@ -21,33 +23,57 @@ type stand struct {
 func (l *Load) Open(ctx context.Context, duration time.Duration, sources ...Source) ([]Shot, time.Time, error) {
 	st := &stand{back: make(chan struct{}, 1)}
 	defer st.dismiss()
+	began := time.Now()
+	if err := l.pace(ctx, st, began, duration, sources); err != nil {
+		return nil, began, err
+	}
+	st.busy.Wait()
+	return collect(st.conns), began, nil
+}
+
+// Stream is an open loop that runs until ctx ends, and then waits for the outstanding responses. It passes each shot to
+// observe instead of keeping it, so its memory does not grow. Many goroutines call observe at once.
+func (l *Load) Stream(ctx context.Context, observe func(Shot), sources ...Source) error {
+	st := &stand{back: make(chan struct{}, 1)}
+	defer st.dismiss()
+	observed := *l
+	observed.observe = observe
+	err := observed.pace(ctx, st, time.Now(), math.MaxInt64, sources)
+	st.busy.Wait()
+	collect(st.conns)
+	if errors.Is(err, ctx.Err()) {
+		return nil
+	}
+	return err
+}
+
+// pace hands each order to a connection when it is due.
+func (l *Load) pace(ctx context.Context, st *stand, began time.Time, duration time.Duration, sources []Source) error {
 	due := make([]time.Duration, len(sources))
 	for i := range due {
 		due[i] = time.Duration(i) * time.Second / 4000 // Callers do not march in step.
 	}
 	ticker := time.NewTicker(time.Millisecond)
 	defer ticker.Stop()
-	began := time.Now()
 	for slices.Min(due) < duration {
 		now := min(time.Since(began), duration)
 		for i, s := range sources {
-			for ; due[i] <= now && due[i] < duration; due[i] += time.Duration(float64(time.Second) / s.PerSecond) {
+			for ; s.sendsAt(due[i]) <= now && due[i] < duration; due[i] += time.Duration(float64(time.Second) / s.PerSecond) {
 				c, err := l.take(ctx, st, began, sources)
 				if err != nil {
-					return nil, began, err
+					return err
 				}
 				st.busy.Add(1)
-				c.work <- Shot{Meant: due[i], Source: int32(i)}
+				c.work <- Shot{Meant: s.sendsAt(due[i]), Source: int32(i)}
 			}
 		}
 		select {
 		case <-ctx.Done():
-			return nil, began, ctx.Err()
+			return ctx.Err()
 		case <-ticker.C:
 		}
 	}
-	st.busy.Wait()
-	return collect(st.conns), began, nil
+	return nil
 }
 
 // take finds an idle connection, or opens one; when there are too many it waits.

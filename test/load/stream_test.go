@@ -1,0 +1,43 @@
+package load
+
+import (
+	"context"
+	"net/http"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+)
+
+func TestStreamObservesEveryOrderThatItSent(t *testing.T) {
+	t.Parallel()
+	ctx, stop := context.WithCancel(t.Context())
+	defer stop()
+	var received, accepted atomic.Int64
+	l := newLoad(t, func(w http.ResponseWriter, _ *http.Request) {
+		if received.Add(1) == 10 {
+			stop()
+		}
+		<-ctx.Done() // Every response is outstanding when the stream is stopped.
+		w.WriteHeader(http.StatusAccepted)
+	})
+	require.NoError(t, l.Stream(ctx, func(s Shot) {
+		if s.Status == http.StatusAccepted {
+			accepted.Add(1)
+		}
+	}, Source{PerSecond: 200}))
+	require.Equal(t, received.Load(), accepted.Load())
+}
+
+func TestWaveSendsItsOrdersInTheFirstHalfOfEachCycle(t *testing.T) {
+	t.Parallel()
+	l := newLoad(t, func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusAccepted) })
+	shots, _, err := l.Open(t.Context(), 80*time.Millisecond, Source{PerSecond: 100, Wave: 40 * time.Millisecond})
+	require.NoError(t, err)
+	var meant []int64
+	for _, s := range shots {
+		meant = append(meant, s.Meant.Milliseconds())
+	}
+	require.Equal(t, []int64{0, 5, 10, 15, 40, 45, 50, 55}, meant)
+}
