@@ -45,6 +45,12 @@ func (j *journal) sell(id uint64) (sold bool) {
 	return sold
 }
 
+func (j *journal) hasSold(id uint64) bool {
+	j.mu.Lock()
+	defer j.mu.Unlock()
+	return j.sold[id]
+}
+
 // record notes a request that has just been served, if it belongs to a packer's order. Only EasyPost's first request
 // contains the address, so its later ones are recognised by the shipment's reference.
 func (j *journal) record(ctx *fasthttp.RequestCtx, reference string, purchase bool) {

@@ -117,6 +117,9 @@ func (c *carrier) handle(ctx *fasthttp.RequestCtx) {
 	case path == "/labels/v3/label":
 		time.Sleep(latency)
 		c.sellUSPS(ctx)
+	case path == "/labels/v3/label-reprint":
+		time.Sleep(latency)
+		c.reprintUSPS(ctx)
 	case path == "/api/shipments/v2409/ship":
 		time.Sleep(latency)
 		c.sellUPS(ctx)

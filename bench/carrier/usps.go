@@ -4,15 +4,37 @@ import (
 	"encoding/json/v2"
 	"fmt"
 	"hash/maphash"
+	"math/rand/v2"
 	"time"
 
 	"github.com/valyala/fasthttp"
 )
 
-// sellUSPS returns a label with its document, and the same tracking number for the same key.
+// sellUSPS returns a label with its document. USPS may charge again for a repeated key, so every request is a new sale.
 func (c *carrier) sellUSPS(ctx *fasthttp.RequestCtx) {
-	id := maphash.Bytes(c.seed, ctx.Request.Header.Peek("X-Idempotency-Key"))
-	defer c.journal.record(ctx, "", c.journal.sell(id))
+	id := c.uspsID(ctx)
+	for !c.journal.sell(id) {
+		id = rand.Uint64()
+	}
+	defer c.journal.record(ctx, "", true)
+	c.writeUSPSLabel(ctx, id)
+}
+
+// reprintUSPS returns the first label that was sold with the request's key. A worker asks for it after a takeover.
+func (c *carrier) reprintUSPS(ctx *fasthttp.RequestCtx) {
+	if id := c.uspsID(ctx); c.journal.hasSold(id) {
+		c.writeUSPSLabel(ctx, id)
+		return
+	}
+	ctx.SetStatusCode(fasthttp.StatusBadRequest)
+	ctx.SetBodyString(`{"error":{"code":"400","message":"Bad Request","errors":[{"code":"160412","detail":"Unknown idempotency key"}]}}`)
+}
+
+func (c *carrier) uspsID(ctx *fasthttp.RequestCtx) uint64 {
+	return maphash.Bytes(c.seed, ctx.Request.Header.Peek("X-Idempotency-Key"))
+}
+
+func (c *carrier) writeUSPSLabel(ctx *fasthttp.RequestCtx, id uint64) {
 	fmt.Fprintf(ctx, `{"trackingNumber":"92%020d","postage":7.95,"extraServices":[],"fees":[],"zone":"04","labelImage":"`, id)
 	ctx.Response.AppendBody(c.encoded)
 	ctx.Response.AppendBodyString(`"}`)
