@@ -92,17 +92,19 @@ func (p *program) record(ctx context.Context, path string) error {
 func (s *stack) writeStatements(name string, window time.Duration) error {
 	rows, _ := s.db.Query(s.run.ctx, `
 		SELECT
-			total_exec_time::float8, calls, rows, wal_bytes::bigint,
+			total_exec_time::float8, calls, rows, wal_bytes::bigint, shared_blks_hit + shared_blks_read,
 			regexp_replace(query, '\s+', ' ', 'g')
 		FROM pg_stat_statements
 		ORDER BY total_exec_time DESC`)
 	var b strings.Builder
-	fmt.Fprintf(&b, "%10s %8s %8s %9s %12s  statement (in %s)\n", "ms", "calls", "calls/s", "rows", "wal bytes", window.Round(time.Millisecond))
+	fmt.Fprintf(&b, "%10s %8s %8s %9s %12s %12s %12s  statement (in %s)\n",
+		"ms", "calls", "calls/s", "rows", "wal bytes", "buffers", "buffers/call", window.Round(time.Millisecond))
 	var took float64
-	var calls, n, wal int64
+	var calls, n, wal, buffers int64
 	var query string
-	if _, err := pgx.ForEachRow(rows, []any{&took, &calls, &n, &wal, &query}, func() error {
-		fmt.Fprintf(&b, "%10.1f %8d %8.2f %9d %12d  %s\n", took, calls, float64(calls)/window.Seconds(), n, wal, query)
+	if _, err := pgx.ForEachRow(rows, []any{&took, &calls, &n, &wal, &buffers, &query}, func() error {
+		fmt.Fprintf(&b, "%10.1f %8d %8.2f %9d %12d %12d %12d  %s\n",
+			took, calls, float64(calls)/window.Seconds(), n, wal, buffers, buffers/max(calls, 1), query)
 		return nil
 	}); err != nil {
 		return fmt.Errorf("reading what statements cost: %w", err)
