@@ -52,6 +52,8 @@ var parts = []part{
 	{"usps/peak", (*run).peak, usps, 7},
 	{"easypost/capacity", (*run).adapter, easypost, 3},
 	{"easypost/peak", (*run).peak, easypost, 7},
+	{"snapshot/usps", (*run).snapshot, backup, 7},
+	{"snapshot/limited", (*run).snapshotLimited, backup, 6},
 	{"history/archive", (*run).archive, usps, 5},
 	{"history/growth", (*run).history, usps, 1},
 	{"capacity", (*run).capacity, realistic, 3},

@@ -28,6 +28,7 @@ type settings struct {
 
 	Short        bool          `help:"Run every part at a tiny size, and check counts but no times. This overrides the sizes and durations."`
 	Idle         time.Duration `default:"10m" help:"How long part idle leaves its accounts idle (default ${default})."`
+	Snapshot     time.Duration `default:"10m" help:"How long the parts snapshot/… measure while a snapshot is held (default ${default})."`
 	TrackLatency time.Duration `default:"300ms" help:"The carrier's time for a tracking request (default ${default})."`
 }
 
@@ -46,6 +47,9 @@ func (s settings) Validate() error {
 	}
 	if s.Idle < time.Second {
 		return errors.New("--idle must be at least 1s")
+	}
+	if s.Snapshot < 2*time.Second {
+		return errors.New("--snapshot must be at least 2s")
 	}
 	if s.Turns < 1 {
 		return errors.New("--turns must be at least 1")

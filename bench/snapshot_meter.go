@@ -1,0 +1,151 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"net/http"
+	"strings"
+	"time"
+
+	"waybill/internal/platform/loop"
+)
+
+const (
+	// sampleEvery is short enough to see every phase of a wave.
+	sampleEvery = 500 * time.Millisecond
+
+	// warmUpLimit bounds the wait for the backlog of a new account's slow start.
+	warmUpLimit = 3 * time.Minute
+)
+
+// meter samples the counters of a stack under traffic. It reads no table, because such a query would itself become
+// slower under a snapshot, and would add to the buffers and the CPU time that are measured.
+type meter struct {
+	stack   *stack
+	traffic *traffic
+	kafka   *broker // may be nil
+
+	// samples begins with the current phase, and is sampleEvery apart.
+	samples window
+	began   time.Time
+}
+
+// begin starts a phase with its first sample.
+func (m *meter) begin() error {
+	m.samples, m.began = nil, time.Now()
+	return m.next()
+}
+
+// next waits until the next sample is due, and takes it.
+func (m *meter) next() error {
+	s, ctx := m.stack, m.stack.run.ctx
+	age := time.Duration(len(m.samples)) * sampleEvery
+	if err := loop.Sleep(ctx, age-time.Since(m.began)); err != nil {
+		return err
+	}
+	select {
+	case <-m.traffic.stopped:
+		return cmp.Or(m.traffic.senders.Wait(), ctx.Err())
+	default:
+	}
+	caller, err := s.askCaller(http.MethodGet, "")
+	if err != nil {
+		return err
+	}
+	now := counters{age: age, at: time.Now(), accepted: m.traffic.accepted.Load(), downloaded: caller.Downloads, added: m.traffic.packed()}
+	if m.kafka != nil {
+		var sold int64
+		if err := s.askCarrier("/sales", &sold); err != nil {
+			return err
+		}
+		now.unpublished = max(0, sold-int64(len(now.added))-m.kafka.records()) // The packer has no endpoint.
+	}
+	processor := map[string]time.Duration{}
+	if err := s.postgresTime(processor); err != nil {
+		return err
+	}
+	for _, t := range processor {
+		now.postgres += t
+	}
+	if err := s.db.QueryRow(ctx, `
+		SELECT pg_stat_get_db_blocks_fetched(oid), pg_stat_get_tuples_inserted('dispatch_tickets'::regclass)
+		FROM pg_database
+		WHERE datname = current_database()`).Scan(&now.buffers, &now.parked); err != nil {
+		return fmt.Errorf("reading the statistics of Postgres: %w", err)
+	}
+	m.samples = append(m.samples, now)
+	return nil
+}
+
+// warmUp waits for the given time, and then until the backlog is less than a second of orders.
+func (m *meter) warmUp(least time.Duration) error {
+	err := m.begin()
+	for ; err == nil; err = m.next() {
+		now := m.samples.last()
+		if now.age >= warmUpLimit || now.age >= least && float64(now.backlog()) < m.traffic.source.PerSecond {
+			break
+		}
+	}
+	return err
+}
+
+// measure samples a window in a new phase. With --profile, it writes files whose names start with prefix.
+func (m *meter) measure(length time.Duration, prefix string) (window, error) {
+	if err := m.begin(); err != nil {
+		return nil, err
+	}
+	return m.profileUntil(length, prefix, m.next)
+}
+
+// profileUntil calls next until the phase has the given age, and returns the samples from now on. In the short form, it
+// continues until every counter has moved.
+func (m *meter) profileUntil(age time.Duration, prefix string, next func() error) (window, error) {
+	finish, err := m.stack.profile(prefix)
+	if err != nil {
+		return nil, err
+	}
+	first := len(m.samples) - 1
+	for err == nil && (m.samples.last().age < age || m.stack.run.settings.Short && !m.samples[first:].moved(m.kafka != nil)) {
+		err = next()
+	}
+	return m.samples[first:], errors.Join(err, finish())
+}
+
+// measureSnapshot samples for the given time, and prints a line for each minute.
+func (m *meter) measureSnapshot(duration time.Duration) (aged, end window, err error) {
+	next := func() error {
+		if err := m.next(); err != nil {
+			return err
+		}
+		if age := m.samples.last().age; age%time.Minute == 0 {
+			m.print(fmt.Sprintf("minute %.0f", age.Minutes()), m.samples.endingAt(age, time.Minute))
+		}
+		return nil
+	}
+	err = m.begin()
+	for err == nil && m.samples.last().age < duration-endWindow {
+		err = next()
+	}
+	if err != nil {
+		return nil, nil, err
+	}
+	if end, err = m.profileUntil(duration, "snapshot-", next); err != nil {
+		return nil, nil, err
+	}
+	m.print("at the end", end)
+	if duration <= buffersAge {
+		return end, end, nil
+	}
+	return m.samples.endingAt(buffersAge, endWindow), end, nil
+}
+
+func (m *meter) print(name string, w window) {
+	var line strings.Builder
+	fmt.Fprintf(&line, "%s %-11s %4.0f labels/s, backlog %6.0f, packer %5.0f ms, Postgres %5.2f ms and %5.0f buffers per label",
+		m.stack.run.report.part, name, w.rate(), w.backlog(), w.addedLatency(), w.postgresPerLabel(), w.buffersPerLabel())
+	if m.kafka != nil {
+		fmt.Fprintf(&line, ", %.2f parked per label, Kafka's lag %.0f", w.parkedPerLabel(), w.kafkaLag())
+	}
+	fmt.Fprintln(m.stack.run.out, line.String())
+}
