@@ -55,6 +55,8 @@ type nemesis struct {
 
 	lastInACall time.Time
 
+	snapshots []heldSnapshot
+
 	failed []string // deeds that could not be done in time
 	undone []stepOf // the same
 }
@@ -433,6 +435,9 @@ func (n *nemesis) summary() []string {
 	slices.Sort(lines)
 	for _, leap := range leapsOf(n.class) {
 		lines = append(lines, fmt.Sprintf("%-52s %d", "  of "+leap.String(), n.clocks[leap]))
+	}
+	for _, held := range n.snapshots {
+		lines = append(lines, fmt.Sprintf("%-52s %s", "snapshot held", held))
 	}
 	if n.previous == binaries {
 		lines = append(lines, "rolled to the same build: "+noPreviousRelease)

@@ -88,6 +88,7 @@ func (c *chaos) missing(at stage) []string {
 	for _, d := range slices.Sorted(maps.Keys(c.share.cycle)) {
 		need(string(d), c.nemesis.fired[d])
 	}
+	need("a held snapshot", len(c.nemesis.snapshots))
 	for _, x := range c.requiredToxics() {
 		need("network trouble: "+x, c.troubles(x))
 	}

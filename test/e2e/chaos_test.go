@@ -150,6 +150,7 @@ func newChaos(t *testing.T, class simserver.Mode, seed uint64, duration time.Dur
 		chaos: c, fired: map[deed]int{}, toxics: map[toxic]int{}, kills: map[string]int{}, clocks: map[time.Duration]int{},
 	}
 	c.cluster = pgrig.StartWithClock(t)
+	c.allowPreparedTransaction()
 	require.NoError(t, migrations.Migrate(t.Context(), c.cluster.URL("postgres")))
 	c.db = testdb.Pool(t, c.cluster.URL("postgres"))
 	c.cast()
@@ -270,6 +271,7 @@ func (c *chaos) perform() {
 	}
 	clients.Go(func() { c.nemesis.skipBackoffs(ctx) }) // Once the faults stop, the account must recover without help.
 	clients.Go(func() { c.nemesis.watchBacklog(ctx) })
+	clients.Go(func() { c.nemesis.holdSnapshots(ctx) })
 	c.nemesis.run(c.t.Context(), planOf(c.seed, c.class, c.share, longest*c.duration))
 	cancel()
 	clients.Wait()
