@@ -2,10 +2,12 @@ package testdb
 
 import (
 	"context"
+	"sync"
 	"testing"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
+	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 )
 
@@ -38,6 +40,21 @@ func Column[T any](t testing.TB, db DB, sql string, args ...any) []T {
 	values, err := pgx.CollectRows(rows, pgx.RowTo[T])
 	require.NoError(t, err)
 	return values
+}
+
+// HoldSnapshot holds a snapshot in a session of its own, as pg_dump does, until release is called or the test ends.
+func HoldSnapshot(t testing.TB, pool *pgxpool.Pool) (release func()) {
+	t.Helper()
+	ctx := context.WithoutCancel(t.Context())
+	conn, err := pgx.ConnectConfig(ctx, pool.Config().ConnConfig)
+	require.NoError(t, err)
+	release = sync.OnceFunc(func() {
+		Exec(t, conn, `COMMIT`)
+		require.NoError(t, conn.Close(ctx))
+	})
+	t.Cleanup(func() { require.NoError(t, conn.Close(ctx)) })
+	Exec(t, conn, `BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY; SELECT 1`)
+	return release
 }
 
 // BreakNotifications makes every pg_notify in db's database fail, as a full notification queue does. A real full queue

@@ -30,12 +30,24 @@ const Settings = NoScans + `, set_config('plan_cache_mode', 'force_generic_plan'
 // Replan is a value of [DB.Also] for a statement whose best plan depends on its parameters.
 const Replan = `, set_config('plan_cache_mode', 'force_custom_plan', true)`
 
+// NoBitmaps is a value of [DB.Also] for a query that takes the first rows of a queue. A bitmap scan would read all of them,
+// and the dead ones again each time.
+const NoBitmaps = `, set_config('enable_bitmapscan', 'off', true)`
+
 // Match returns the join condition that column equals value, where column is the first of an index.
 //
 // For a plain equality, the planner considers reading the whole index, because its order could serve a merge join. It
 // does so even if merge joins are disabled. It can use this form only to look up each value, which also locks the
 // rows in the order of the values.
 func Match(column, value string) string { return column + ` = ANY (ARRAY[` + value + `])` }
+
+// Newest returns the FROM clause and the rest of a query for the one row whose unique column has a value. It is for a row that
+// changes many times a second. While a snapshot is held, a plain lookup visits every version since then. This form reads
+// the index backwards, and so normally begins at the page with the newest version. The column must have no statistics,
+// because they would make Postgres prefer a bitmap scan.
+func Newest(table, column, value string) string {
+	return `FROM ` + table + ` WHERE ` + column + ` >= ` + value + ` AND ` + column + ` <= ` + value + ` ORDER BY ` + column + ` DESC LIMIT 1`
+}
 
 // DB runs single statements on a pool under [Settings], without an extra round trip.
 type DB struct {

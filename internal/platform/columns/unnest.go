@@ -5,6 +5,7 @@
 package columns
 
 import (
+	"slices"
 	"strconv"
 	"strings"
 )
@@ -28,7 +29,12 @@ func Of[T, V any](name, sqlType string, value func(*T) V) Column[T] {
 
 // Unnest returns a table with one row for each item.
 func Unnest[T any](items []T, columns ...Column[T]) *Table {
-	t := &Table{}
+	return UnnestAfter(nil, items, columns...)
+}
+
+// UnnestAfter is [Unnest] for a statement that already has parameters.
+func UnnestAfter[T any](params []any, items []T, columns ...Column[T]) *Table {
+	t := &Table{args: slices.Clone(params)}
 	for _, c := range columns {
 		t.names = append(t.names, c.name)
 		t.arrays = append(t.arrays, t.Param(c.values(items))+"::"+c.sqlType+"[]")
