@@ -400,6 +400,9 @@ CREATE TABLE public.carrier_accounts (
     throttled_at timestamp with time zone,
     limit_time_zone text DEFAULT 'UTC'::text NOT NULL,
     fault_intent_id uuid,
+    subtotal_from timestamp with time zone,
+    subtotal_until timestamp with time zone,
+    subtotal_cents bigint,
     CONSTRAINT carrier_accounts_fault_check CHECK ((fault = ANY (ARRAY['out_of_funds'::text, 'bad_credentials'::text])))
 );
 
@@ -438,6 +441,7 @@ CREATE UNLOGGED TABLE public.carrier_request_slots (
     carrier text NOT NULL,
     last_at timestamp with time zone NOT NULL
 );
+ALTER TABLE ONLY public.carrier_request_slots ALTER COLUMN carrier SET STATISTICS 0;
 
 -- internal/operations/lineage: One row that survives only a clean restart, so that a crash or a copy can be detected.
 CREATE UNLOGGED TABLE public.clean_start (
@@ -521,9 +525,13 @@ CREATE TABLE public.dispatch_accounts (
     memory jsonb DEFAULT '{}'::jsonb NOT NULL,
     bottleneck text DEFAULT ''::text NOT NULL,
     down boolean DEFAULT false NOT NULL,
-    pace_seconds double precision DEFAULT 0 NOT NULL
+    pace_seconds double precision DEFAULT 0 NOT NULL,
+    padding text DEFAULT repeat(' '::text, 2100) NOT NULL
 )
-WITH (fillfactor='20', autovacuum_vacuum_scale_factor='0', autovacuum_vacuum_threshold='1000');
+WITH (fillfactor='20', autovacuum_vacuum_scale_factor='0', autovacuum_vacuum_threshold='1000', toast_tuple_target='128');
+ALTER TABLE ONLY public.dispatch_accounts ALTER COLUMN carrier SET STATISTICS 0;
+ALTER TABLE ONLY public.dispatch_accounts ALTER COLUMN memory SET STORAGE EXTERNAL;
+ALTER TABLE ONLY public.dispatch_accounts ALTER COLUMN padding SET STORAGE EXTERNAL;
 
 -- outbox/internal/dispatch: The work that may use an account now.
 CREATE TABLE public.dispatch_permits (
@@ -533,7 +541,8 @@ CREATE TABLE public.dispatch_permits (
     purchase boolean NOT NULL,
     slot_at timestamp with time zone NOT NULL,
     expires_at timestamp with time zone NOT NULL,
-    holder uuid
+    holder uuid,
+    granted_at timestamp with time zone DEFAULT clock_timestamp() NOT NULL
 )
 WITH (fillfactor='50', autovacuum_vacuum_scale_factor='0', autovacuum_vacuum_threshold='1000');
 
@@ -1410,7 +1419,7 @@ CREATE TABLE public.spend_reservations (
     cents bigint NOT NULL,
     doubt_cents bigint NOT NULL,
     in_doubt boolean DEFAULT false NOT NULL,
-    reserved_at timestamp with time zone DEFAULT now() NOT NULL
+    reserved_at timestamp with time zone DEFAULT clock_timestamp() NOT NULL
 )
 WITH (autovacuum_vacuum_scale_factor='0', autovacuum_vacuum_threshold='1000');
 
@@ -1957,9 +1966,9 @@ CREATE INDEX carrier_calls_decisions ON public.carrier_calls USING btree (record
 
 CREATE INDEX carrier_calls_intent ON public.carrier_calls USING btree (intent_id);
 
-CREATE INDEX dispatch_permits_carrier ON public.dispatch_permits USING btree (carrier);
+CREATE INDEX dispatch_permits_granted ON public.dispatch_permits USING btree (carrier, granted_at);
 
-CREATE INDEX dispatch_tickets_queue ON public.dispatch_tickets USING btree (carrier, need, class, caller_id, since, work_id);
+CREATE INDEX dispatch_tickets_queues ON public.dispatch_tickets USING btree (carrier, need, class, caller_id, since, work_id) WHERE (carrier IS NOT NULL);
 
 CREATE INDEX dispatch_tickets_route ON public.dispatch_tickets USING btree (carrier, route, class, since) WHERE (route IS NOT NULL);
 
@@ -2187,7 +2196,7 @@ CREATE INDEX risked_calls_by_day ON public.risked_calls USING btree (carrier, ri
 
 CREATE INDEX risked_calls_due ON public.risked_calls USING btree (next_at) WHERE (next_at IS NOT NULL);
 
-CREATE INDEX spend_reservations_carrier ON public.spend_reservations USING btree (carrier);
+CREATE INDEX spend_reservations_reserved ON public.spend_reservations USING btree (carrier, in_doubt, reserved_at);
 
 CREATE INDEX stale_marks_target ON public.stale_marks USING btree (target, marked_at);
 

@@ -14,6 +14,7 @@ import (
 	"github.com/riverqueue/river/rivertype"
 	"github.com/stretchr/testify/require"
 
+	"waybill/internal/platform/jobqueue"
 	"waybill/internal/platform/notify"
 	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/dispatch/policy"
@@ -81,7 +82,7 @@ func TestOnlyNewBulkPurchasesStayInTheQueue(t *testing.T) {
 	require.Equal(t, 7, limit(SharedQueue, 1000), "all packers' orders, and no bulk purchase")
 	require.Equal(t, 5, limit(SharedQueue, 5))
 
-	b.exec(`UPDATE river_job SET scheduled_at = $1 WHERE id IN (SELECT id FROM river_job ORDER BY id LIMIT 3)`, jobs.Front)
+	b.exec(`UPDATE river_job SET scheduled_at = $1 WHERE id IN (SELECT id FROM river_job ORDER BY id LIMIT 3)`, jobqueue.Front(time.Now()))
 	require.Equal(t, 10, limit(SharedQueue, 1000), "released purchases have been counted already")
 
 	clock.pass(200 * time.Millisecond)

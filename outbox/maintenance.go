@@ -19,7 +19,7 @@ const SweepBatch = maintenance.SweepBatch
 // the label remain, so a purged key never buys again. After the last batch, it also deletes the documents that
 // were kept for reviews that have ended.
 func (o *Outbox) SweepKeys(ctx context.Context) (int, error) {
-	n, err := maintenance.SweepKeys(ctx, o.txn)
+	n, err := maintenance.SweepKeys(ctx, o.txn, o.expiryPositions)
 	o.cfg.Metrics.sweptKeys.Add(float64(n))
 	if err == nil && n < SweepBatch {
 		err = fetch.SweepKept(ctx, o.txn)
@@ -49,7 +49,9 @@ func (o *Outbox) requeue(ctx context.Context, part func(jobs.Requeuer, context.C
 }
 
 // RequeueEvents enqueues a job for every webhook endpoint with due deliveries.
-func (o *Outbox) RequeueEvents(ctx context.Context) error { return events.Requeue(ctx, o.txn, o.river) }
+func (o *Outbox) RequeueEvents(ctx context.Context) error {
+	return events.Requeue(ctx, o.txn, o.river, o.eventPositions)
+}
 
 // Gauge updates the metrics that are computed from the database.
 func (o *Outbox) Gauge(ctx context.Context) error { return o.cfg.Metrics.gauges.Update(ctx, o.db) }
@@ -65,7 +67,7 @@ func (o *Outbox) SweepStats(ctx context.Context) error { return maintenance.Swee
 
 // ExpireDocuments deletes a batch of documents and forms older than keep. It returns 0 when none are due.
 func (o *Outbox) ExpireDocuments(ctx context.Context, keep time.Duration) (int, error) {
-	return maintenance.ExpireDocuments(ctx, o.txn, keep)
+	return maintenance.ExpireDocuments(ctx, o.txn, o.expiryPositions, keep)
 }
 
 // ExpirePersonalData erases a batch of intents that ended more than keep ago, as EraseOrder does. It

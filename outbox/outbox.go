@@ -41,9 +41,11 @@ import (
 	"waybill/document"
 	"waybill/internal/operations/lineage"
 	"waybill/internal/platform/connlimit"
+	"waybill/internal/platform/eventqueue"
 	"waybill/internal/platform/groupcommit"
 	"waybill/internal/platform/monitor"
 	"waybill/internal/platform/notify"
+	"waybill/internal/platform/position"
 	"waybill/outbox/internal/accept"
 	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/admission"
@@ -51,6 +53,7 @@ import (
 	"waybill/outbox/internal/fetch"
 	"waybill/outbox/internal/intent"
 	"waybill/outbox/internal/jobs"
+	"waybill/outbox/internal/maintenance"
 	"waybill/outbox/internal/purchase"
 	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/recovery"
@@ -179,6 +182,10 @@ type Outbox struct {
 	lineage     *lineage.Monitor
 	planner     atomic.Pointer[recovery.Planner] // set by NewChecker
 
+	// These serve RequeueEvents, and the tasks that delete what has expired.
+	eventPositions  *position.Tracker[eventqueue.Lane]
+	expiryPositions maintenance.Positions
+
 	// scans limits the connections of lists and manifests, which may take seconds. Changes never wait for them.
 	scans, changes *admission.ConnLimiter
 
@@ -208,6 +215,7 @@ func New(ctx context.Context, db *pgxpool.Pool, cfg Config) (*Outbox, error) {
 	o.txn.Notifier = &notify.Sender{
 		DB: db, Log: monitor.NewLog(cfg.Logger, "Postgres refuses notifications, so each order takes up to two seconds longer", "notifications can be sent again"),
 	}
+	o.eventPositions, o.expiryPositions = position.New(db, eventqueue.Queue, cfg.Now), maintenance.NewPositions(db, cfg.Now)
 	o.Reader = query.NewReader(db, o.scans)
 	store, _ := cfg.Objects.(lineage.Store)
 	o.lineage = &lineage.Monitor{InTx: o.txn.InPlainTx, Witness: o.txn.Witness, Store: store, Declared: cfg.SynchronousStorage}

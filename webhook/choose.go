@@ -10,6 +10,8 @@ import (
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
+
+	"waybill/internal/platform/eventqueue"
 )
 
 // candidatesPerEnd is the number of events at each end of a backlog among which a failing endpoint's events are chosen.
@@ -31,14 +33,15 @@ func (s *Sender) candidates(ctx context.Context, id uuid.UUID) (found []candidat
 		SELECT event_id, type, intent_id, due_since, next_at <= now() AS ready, failures,
 			coalesce(CASE WHEN failures > 0 THEN (tries -> -1 ->> 'at')::timestamptz END, 'epoch') AS failed_at
 		FROM webhook_deliveries
-		WHERE endpoint_id = $1 AND state = 'due'
+		WHERE endpoint_id = $1 AND state = 'due' AND due_since >= $3
 		ORDER BY due_since`
+	_, from := eventqueue.Starts(s.tracker.Positions(), id)
 	batch := &pgx.Batch{}
 	batch.Queue(inIndexOrder)
 	batch.Queue(`
 		SELECT d.event_id, d.type, d.due_since, d.ready, d.failures, d.failed_at,
 			coalesce((SELECT i.shop FROM label_intents AS i WHERE i.intent_id = d.intent_id), '') AS shop
-		FROM ((`+backlog+` LIMIT $2) UNION (`+backlog+` DESC LIMIT $2)) AS d`, id, candidatesPerEnd,
+		FROM ((`+backlog+` LIMIT $2) UNION (`+backlog+` DESC LIMIT $2)) AS d`, id, candidatesPerEnd, from,
 	).Query(func(rows pgx.Rows) (err error) {
 		found, err = pgx.CollectRows(rows, pgx.RowToStructByName[candidate])
 		return err

@@ -13,6 +13,7 @@ import (
 	"waybill/internal/operations/accountid"
 	"waybill/internal/platform/bykey"
 	"waybill/internal/platform/columns"
+	"waybill/internal/platform/eventqueue"
 	"waybill/internal/platform/loop"
 )
 
@@ -31,7 +32,7 @@ const replan = pgx.QueryExecModeCacheDescribe
 
 // inIndexOrder makes the rest of a batch read deliveries in the order of their index. With statistics from before a
 // backlog, Postgres would sort the whole backlog to take its first rows.
-const inIndexOrder = bykey.NoScans + `, set_config('enable_sort', 'off', true), set_config('enable_bitmapscan', 'off', true)`
+const inIndexOrder = bykey.NoScans + bykey.NoBitmaps + `, set_config('enable_sort', 'off', true)`
 
 // endpoint is where events are sent.
 type endpoint struct {
@@ -101,12 +102,14 @@ func (s *Sender) take(ctx context.Context, id uuid.UUID, most int) ([]delivery, 
 			FROM webhook_deliveries AS d
 			WHERE d.endpoint_id = $1 AND d.state = 'due' AND d.next_at <= now() AND ` + condition + `
 			ORDER BY d.due_since
-			LIMIT $2
+			LIMIT $3
 			FOR UPDATE SKIP LOCKED
 		) AS oldest`
 	}
 	// Postgres runs the second query only if the first has too few rows.
-	return s.lease(ctx, id, oldest(`d.failures = 0`)+` UNION ALL `+oldest(`d.failures > 0`)+` LIMIT $2`, most)
+	query := oldest(`d.failures = 0 AND d.due_since >= $4`) + ` UNION ALL ` + oldest(`d.failures > 0 AND d.due_since >= $5`) + ` LIMIT $3`
+	fresh, retries := eventqueue.Starts(s.tracker.Positions(), id)
+	return s.lease(ctx, id, query, most, fresh, retries)
 }
 
 // takeChosen leases those of the events that no other worker has taken meanwhile.
@@ -116,7 +119,7 @@ func (s *Sender) takeChosen(ctx context.Context, id uuid.UUID, events []uuid.UUI
 	}
 	return s.lease(ctx, id, `
 		SELECT d.ctid
-		FROM unnest($2::uuid[]) AS chosen (event_id)
+		FROM unnest($3::uuid[]) AS chosen (event_id)
 		CROSS JOIN LATERAL (
 			SELECT d.ctid
 			FROM webhook_deliveries AS d
@@ -126,18 +129,18 @@ func (s *Sender) takeChosen(ctx context.Context, id uuid.UUID, events []uuid.UUI
 }
 
 // lease takes the deliveries whose ctids a query selects and locks. Other workers leave them alone for the time of a lease.
-// The query's parameters are the endpoint's id and arg.
-func (s *Sender) lease(ctx context.Context, id uuid.UUID, query string, arg any) (due []delivery, err error) {
+// The query has the endpoint's id as $1, and args from $3.
+func (s *Sender) lease(ctx context.Context, id uuid.UUID, query string, args ...any) (due []delivery, err error) {
 	batch := &pgx.Batch{}
 	batch.Queue(inIndexOrder)
 	batch.Queue(`
 		WITH taken AS (
 			UPDATE webhook_deliveries
-			SET next_at = clock_timestamp() + make_interval(secs => $3)
+			SET next_at = clock_timestamp() + make_interval(secs => $2)
 			WHERE ctid = ANY (ARRAY(`+query+`)) -- as the sweepers do: no plan of quiet times can make it slow
 			RETURNING *
 		)`+selectTaken,
-		id, arg, lease.Seconds(),
+		append([]any{id, lease.Seconds()}, args...)...,
 	).Query(func(rows pgx.Rows) (err error) {
 		due, err = pgx.CollectRows(rows, scanDelivery)
 		return err

@@ -6,10 +6,12 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
 	"waybill/internal/platform/monitor"
+	"waybill/internal/platform/position"
 )
 
 const (
@@ -71,46 +73,62 @@ func (s *Sender) Sweep(ctx context.Context) error {
 	if err := errors.Join(s.markBacklogs(ctx), s.giveUpBacklogs(ctx)); err != nil {
 		return err
 	}
-	for _, sweep := range []struct{ what, sql string }{
-		// An earlier release has given these up by their age. They are due again once the topic works.
-		{"restoring Kafka events", `
-			UPDATE webhook_deliveries
-			SET state = 'due', ended_at = NULL
-			WHERE ctid = ANY (ARRAY(
-				SELECT d.ctid
-				FROM webhook_endpoints AS e
-				CROSS JOIN LATERAL (
-					SELECT d.ctid
-					FROM webhook_deliveries AS d
-					WHERE d.endpoint_id = e.endpoint_id AND d.state = 'given_up'
-						AND d.ended_at > now() - make_interval(secs => $1)
-					ORDER BY d.event_id
-					LIMIT $2
-					FOR UPDATE SKIP LOCKED
-				) AS d
-				WHERE e.disabled_at IS NULL AND e.failures = 0 AND ` + isTopic + `
-				LIMIT $2
-			))`},
-		{"deleting old events", `
-			DELETE FROM webhook_deliveries
-			WHERE ctid = ANY (ARRAY(
-				SELECT ctid
-				FROM webhook_deliveries
-				WHERE state <> 'due' AND ended_at < now() - make_interval(secs => $1)
-				ORDER BY ended_at
-				LIMIT $2
-				FOR UPDATE SKIP LOCKED
-			))`},
-	} {
-		for n := int64(sweepBatch); n == sweepBatch && ctx.Err() == nil; {
-			tag, err := s.db.Exec(ctx, sweep.sql, retention.Seconds(), sweepBatch)
-			if err != nil {
-				return fmt.Errorf("%s: %w", sweep.what, err)
-			}
-			if n = tag.RowsAffected(); n == sweepBatch {
-				monitor.Progress(ctx, 0)
-			}
+	return errors.Join(sweep(ctx, "restoring Kafka events", s.restoreForKafka), sweep(ctx, "deleting old events", s.deleteOld))
+}
+
+// sweep repeats a statement until it changes less than a full batch.
+func sweep(ctx context.Context, what string, batch func(context.Context) (pgconn.CommandTag, error)) error {
+	for ctx.Err() == nil {
+		tag, err := batch(ctx)
+		if err != nil {
+			return fmt.Errorf("%s: %w", what, err)
 		}
+		if tag.RowsAffected() < sweepBatch {
+			break
+		}
+		monitor.Progress(ctx, 0)
 	}
 	return nil
+}
+
+// restoreForKafka makes the events that an earlier release has given up by their age due again, once their topic works.
+func (s *Sender) restoreForKafka(ctx context.Context) (pgconn.CommandTag, error) {
+	return s.db.Exec(ctx, `
+		UPDATE webhook_deliveries
+		SET state = 'due', ended_at = NULL
+		WHERE ctid = ANY (ARRAY(
+			SELECT d.ctid
+			FROM webhook_endpoints AS e
+			CROSS JOIN LATERAL (
+				SELECT d.ctid
+				FROM webhook_deliveries AS d
+				WHERE d.endpoint_id = e.endpoint_id AND d.state = 'given_up'
+					AND d.ended_at > now() - make_interval(secs => $1)
+				ORDER BY d.event_id
+				LIMIT $2
+				FOR UPDATE SKIP LOCKED
+			) AS d
+			WHERE e.disabled_at IS NULL AND e.failures = 0 AND `+isTopic+`
+			LIMIT $2
+		))`, retention.Seconds(), sweepBatch)
+}
+
+// endedEvents is the index from whose start old events are deleted.
+var endedEvents = position.ByTime("webhook_deliveries", "webhook_deliveries_ended", "state <> 'due'", "ended_at")
+
+func (s *Sender) deleteOld(ctx context.Context) (pgconn.CommandTag, error) {
+	from, err := s.oldestEnded.Next(ctx)
+	if err != nil {
+		return pgconn.CommandTag{}, err
+	}
+	return s.db.Exec(ctx, `
+		DELETE FROM webhook_deliveries
+		WHERE ctid = ANY (ARRAY(
+			SELECT ctid
+			FROM webhook_deliveries
+			WHERE state <> 'due' AND ended_at >= $3 AND ended_at < now() - make_interval(secs => $1)
+			ORDER BY ended_at
+			LIMIT $2
+			FOR UPDATE SKIP LOCKED
+		))`, retention.Seconds(), sweepBatch, from)
 }

@@ -61,7 +61,7 @@ func (s *Endpoints) Test(ctx context.Context, id uuid.UUID) (Try, error) {
 				THEN (SELECT jsonb_path_query_array(d.tries, '$[last] ? (@.outcome != "accepted")') `+topicQueue+` LIMIT 1)
 				ELSE t.tries END
 			FROM webhook_deliveries AS t
-			JOIN webhook_endpoints AS e USING (endpoint_id)
+			JOIN webhook_endpoints AS e USING (endpoint_id), (SELECT '-infinity'::timestamptz AS retries) AS start
 			WHERE t.event_id = $1 AND t.endpoint_id = $2`, eventID, id,
 		).Scan(&topic, &tries); err != nil && ctx.Err() == nil {
 			return Try{}, fmt.Errorf("looking after test %s: %w", eventID, err)

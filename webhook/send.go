@@ -16,6 +16,8 @@ import (
 	"github.com/riverqueue/river"
 	"go.uber.org/zap"
 
+	"waybill/internal/platform/eventqueue"
+	"waybill/internal/platform/position"
 	"waybill/internal/platform/tracing"
 	"waybill/outbox"
 )
@@ -49,6 +51,9 @@ type Sender struct {
 	client  *http.Client
 	metrics metrics
 
+	tracker     *position.Tracker[eventqueue.Lane]
+	oldestEnded position.Single
+
 	// busy holds the endpoints with a delivery in flight, and whether another job arrived meanwhile. It limits a hanging
 	// endpoint to one worker slot.
 	mu   sync.Mutex
@@ -61,8 +66,12 @@ type Sender struct {
 func NewSender(db *pgxpool.Pool, cfg Config) *Sender {
 	return &Sender{
 		db: db, cfg: cfg, client: newClient(cfg.Networks), metrics: newMetrics(cfg.Registry), busy: map[uuid.UUID]bool{},
+		tracker: position.New(db, eventqueue.Queue, cfg.Now), oldestEnded: position.NewSingle(db, endedEvents, cfg.Now),
 	}
 }
+
+// Watch keeps deliveries fast while another session holds a snapshot, as a backup does. It runs until ctx ends.
+func (s *Sender) Watch(ctx context.Context) { s.tracker.Run(ctx, s.cfg.Logger) }
 
 // Close closes idle connections.
 func (s *Sender) Close() { s.client.CloseIdleConnections() }

@@ -7,16 +7,22 @@ import (
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/platform/bykey"
 	"waybill/internal/platform/columns"
+	"waybill/internal/platform/eventqueue"
 )
 
-// topicQueue selects the events that endpoint e publishes next, in order. A failure of the topic does not count
-// against its events, so failures is 0 unless the broker rejected the record itself. Such an event leaves the
-// queue until its retry is due. An event in the queue whose next_at lies ahead is leased.
+// topicQueue selects the events that endpoint e publishes next, in order, from start.retries on. A failure of the topic
+// does not count against its events, so failures is 0 unless the broker rejected the record itself. Such an event
+// leaves the queue until its retry is due. An event in the queue whose next_at lies ahead is leased.
 const topicQueue = `
 	FROM webhook_deliveries AS d
-	WHERE d.endpoint_id = e.endpoint_id AND d.state = 'due' AND (d.failures = 0 OR d.next_at <= now())
+	WHERE d.endpoint_id = e.endpoint_id AND d.state = 'due' AND d.due_since >= start.retries AND (d.failures = 0 OR d.next_at <= now())
 	ORDER BY d.due_since`
+
+// oneByOne makes Postgres walk a queue in order and look up each event that it joins, whatever the statistics say.
+const oneByOne = bykey.NoScans + bykey.NoBitmaps + bykey.Replan + `,
+	set_config('enable_hashjoin', 'off', true), set_config('enable_mergejoin', 'off', true)`
 
 // dueTopics returns the Kafka endpoints whose oldest event is not leased. It sets only ID, CallerID and URL.
 func (s *Sender) dueTopics(ctx context.Context) ([]Endpoint, error) {
@@ -25,11 +31,12 @@ func (s *Sender) dueTopics(ctx context.Context) ([]Endpoint, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
 	defer cancel()
-	rows, _ := s.db.Query(ctx, `
+	endpoints, args := eventqueue.Endpoints(s.tracker.Positions())
+	rows, _ := bykey.QueryUnder(ctx, s.db, inIndexOrder, `
 		SELECT e.endpoint_id, e.caller_id, e.url
-		FROM webhook_endpoints AS e
+		FROM `+endpoints+`
 		WHERE e.disabled_at IS NULL
-			AND CASE WHEN `+isTopic+` THEN (SELECT d.next_at <= clock_timestamp() `+topicQueue+` LIMIT 1) END`, replan)
+			AND CASE WHEN `+isTopic+` THEN (SELECT d.next_at <= clock_timestamp() `+topicQueue+` LIMIT 1) END`, args...)
 	due, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (e Endpoint, err error) {
 		return e, row.Scan(&e.ID, &e.CallerID, &e.URL)
 	})
@@ -50,32 +57,35 @@ func (s *Sender) takeInOrder(ctx context.Context, id uuid.UUID, most int) (due [
 		if err != nil || locked.RowsAffected() == 0 {
 			return err
 		}
-		rows, _ := tx.Query(ctx, `
+		fresh, retries := eventqueue.Starts(s.tracker.Positions(), id)
+		rows, _ := bykey.QueryUnder(ctx, tx, oneByOne, `
 			WITH fresh AS MATERIALIZED (
-				SELECT event_id, next_at, due_since
+				SELECT endpoint_id, event_id, next_at, due_since
 				FROM webhook_deliveries
-				WHERE endpoint_id = $1 AND state = 'due' AND failures = 0
+				WHERE endpoint_id = $1 AND state = 'due' AND due_since >= $5 AND failures = 0
 				ORDER BY due_since
 				LIMIT $2
 			), oldest AS MATERIALIZED (
 				SELECT * FROM fresh
 				UNION ALL (
-					SELECT event_id, next_at, due_since
+					SELECT endpoint_id, event_id, next_at, due_since
 					FROM webhook_deliveries
-					WHERE endpoint_id = $1 AND state = 'due' AND failures > 0 AND next_at <= now()
+					WHERE endpoint_id = $1 AND state = 'due' AND due_since >= $6 AND failures > 0 AND next_at <= now()
 						AND due_since <= coalesce((SELECT max(due_since) FROM fresh), 'infinity') -- The backlog has no later retry.
 					ORDER BY due_since
 					LIMIT $4
 				)
 			), taken AS (
-				UPDATE webhook_deliveries
+				UPDATE webhook_deliveries AS d
 				SET next_at = clock_timestamp() + make_interval(secs => $3)
-				-- By key, because a row that changes meanwhile gets a new ctid and would be skipped. Testing
-				-- ended_at, not state, keeps the planner from reading the whole backlog's index.
-				WHERE endpoint_id = $1 AND event_id = ANY (ARRAY(SELECT event_id FROM oldest)) AND ended_at IS NULL
+				-- By key, because a row that changes meanwhile gets a new ctid and would be skipped. A constant
+				-- endpoint, or a test of the state, would let the planner read all of the endpoint's events.
+				FROM oldest AS o
+				WHERE d.endpoint_id = o.endpoint_id AND d.event_id = o.event_id AND d.ended_at IS NULL
 					AND NOT EXISTS (SELECT FROM oldest WHERE next_at > clock_timestamp())
-				RETURNING *
-			)`+selectTaken+` ORDER BY t.due_since, t.event_id`, replan, id, most, topicLease.Seconds(), min(most, topicRetries))
+				RETURNING d.*
+			)`+selectTaken+` ORDER BY t.due_since, t.event_id`,
+			id, most, topicLease.Seconds(), min(most, topicRetries), fresh, retries)
 		due, err = pgx.CollectRows(rows, scanDelivery)
 		return err
 	})
@@ -103,11 +113,13 @@ func (s *Sender) renew(ctx context.Context, id uuid.UUID, batch []delivery) erro
 func (s *Sender) logWithOldest(ctx context.Context, id uuid.UUID, t try) error {
 	line, err := t.line()
 	if err == nil {
+		_, from := eventqueue.Starts(s.tracker.Positions(), id)
 		_, err = s.db.Exec(ctx, `
 			UPDATE webhook_deliveries AS d SET tries = `+keptTries+` || $2::jsonb
 			WHERE d.endpoint_id = $1 AND d.ended_at IS NULL AND d.event_id = (
-				SELECT (SELECT d.event_id `+topicQueue+` LIMIT 1) FROM (SELECT $1::uuid AS endpoint_id) AS e
-			)`, replan, id, line)
+				SELECT (SELECT d.event_id `+topicQueue+` LIMIT 1)
+				FROM (SELECT $1::uuid AS endpoint_id) AS e, (SELECT $3::timestamptz AS retries) AS start
+			)`, replan, id, line, from)
 	}
 	if err != nil {
 		return fmt.Errorf("logging a failure of endpoint %s: %w", id, err)

@@ -11,7 +11,6 @@ import (
 	"waybill/internal/operations/storage"
 	"waybill/internal/order/wave"
 	"waybill/internal/platform/connlimit"
-	"waybill/internal/platform/loop"
 	"waybill/internal/platform/monitor"
 	"waybill/internal/records"
 )
@@ -21,14 +20,13 @@ const (
 	// requeueEvery bounds how long an expired lease or, without a backlog, a missing job goes unnoticed.
 	requeueEvery = 2 * time.Second
 
-	// The search for missing jobs reads the whole backlog. So that it does not slow the workers down, it rests
-	// for requeueRest times as long as it took, up to requeueMaxRest.
-	requeueRest    = 20
-	requeueMaxRest = 15 * time.Second
+	// requeueRest is the [pace.rest] of the tasks that read all jobs.
+	requeueRest = 20
 
-	// Tasks that read all waiting orders also rest for so long per order, so that those cost almost nothing.
-	requeuePerOrder = time.Millisecond
-	gaugePerParked  = 300 * time.Microsecond
+	// These count what a task reads in units of one dead row. See [pace.rows].
+	rowsPerOrphanCheck = 7 // An order is compared with the jobs.
+	rowsPerParked      = 2
+	scansPerTask       = 2 // A task reads past the dead rows of several indexes.
 
 	// sweepEvery is how often expired keys are looked for; while there are more, there is no pause.
 	sweepEvery = 5 * time.Second
@@ -69,27 +67,31 @@ func (w *worker) housekeeping(ctx context.Context) *sync.WaitGroup {
 			return err
 		}
 	}
-	start("revive", pace{every: requeueEvery, rest: requeueRest, maxRest: requeueMaxRest, class: connlimit.Short}, requeue(o.ReviveJobs))
-	start("ring", pace{every: requeueEvery, rest: requeueRest, maxRest: requeueMaxRest, perOrder: requeuePerOrder, orders: o.Backlog},
+	dead := func() int { return scansPerTask * w.driver.DeadRows() }
+	start("revive", pace{every: requeueEvery, rest: requeueRest, rows: dead, class: connlimit.Short}, requeue(o.ReviveJobs))
+	start("ring", pace{every: requeueEvery, rest: requeueRest, rows: func() int { return dead() + rowsPerOrphanCheck*o.Backlog() }},
 		requeue(o.ReplaceLostJobs))
 	every("check commits", lineage.HeartbeatEvery, func(ctx context.Context) error {
 		return o.CheckCommits(connlimit.Without(ctx)) // Nothing is bought without this check.
 	})
-	start("enqueue searches", pace{every: time.Second, class: connlimit.Short}, o.EnqueueSearches)
-	start("advance recovery", pace{every: time.Second, rest: 2, maxRest: requeueMaxRest}, drain(o.AdvanceRecovery))
+	start("enqueue searches", pace{every: time.Second, rows: dead, class: connlimit.Short}, o.EnqueueSearches)
+	start("advance recovery", pace{every: time.Second, rest: 2}, drain(o.AdvanceRecovery))
 	every("check accounts", gaugeEvery, drain(o.CheckAccounts))
 	every("reconsider reviews", reconsiderEvery, drain(w.buyer.Reconsider))
 	every("resume searches", time.Minute, w.searcher.ResumeSpent)
 	every("schedule tracking", sweepEvery, drain(w.tracker.Schedule))
 	for _, table := range append(o.DerivedTables(), wave.Candidates, records.StoredViews) {
-		every("refresh "+table.Name, refreshEvery, drain(func(ctx context.Context) (int, error) { return table.Maintain(ctx, w.pool) }))
+		table = table.Tracked(w.pool, w.now)
+		start("refresh "+table.Name, pace{every: refreshEvery, rows: dead},
+			drain(func(ctx context.Context) (int, error) { return table.Maintain(ctx, w.pool) }))
 	}
 	every("repair order_views", time.Minute, records.RepairViews(w.pool))
 	every("sweep", sweepEvery, drain(o.SweepKeys))
-	start("gauge", pace{every: gaugeEvery, perOrder: gaugePerParked, orders: o.Parked}, o.Gauge) // The alert ServiceDown uses this name.
+	// The alert ServiceDown uses this name.
+	start("gauge", pace{every: gaugeEvery, rows: func() int { return dead() + rowsPerParked*o.Parked() }}, o.Gauge)
 	start("ring for events", pace{every: requeueEvery, class: connlimit.Short}, o.RequeueEvents)
 	every("sweep events", sweepEvery, s.Sweep)
-	every("gauge events", gaugeEvery, s.Gauge)
+	start("gauge events", pace{every: gaugeEvery, rows: dead}, s.Gauge)
 	every("sweep statistics", time.Hour, o.SweepStats)
 	start("prove storage ownership", pace{every: storage.MaintainEvery, class: connlimit.Short, backoff: storageBackoff}, w.stores.Maintain)
 	every("gauge deletions", 30*time.Second, w.stores.Gauge)
@@ -124,55 +126,5 @@ func drain(batch func(context.Context) (int, error)) func(context.Context) error
 			monitor.Progress(ctx, 0)
 		}
 		return nil
-	}
-}
-
-// pace sets the pause between two runs of a task.
-type pace struct {
-	every   time.Duration // the shortest pause
-	backoff time.Duration // see [monitor.Tasks]
-
-	// class is Short for a task that orders wait for, so that it does not queue behind gauges and sweeps.
-	class connlimit.Class
-
-	// A slow task pauses for rest times as long as it took, up to maxRest.
-	rest    int
-	maxRest time.Duration
-
-	// perOrder is the least rest for each of the orders, counting up to maxOrders. They are counted again throughout the
-	// rest, so that a task does not run into a backlog that has built up since its last run.
-	perOrder time.Duration
-	orders   func() int
-}
-
-// maxOrders keeps the gauges within a minute of the truth however large the backlog is.
-const maxOrders = 150_000
-
-// after returns the pause after a run that took the given time.
-func (p pace) after(took time.Duration) time.Duration {
-	return max(p.every, min(time.Duration(p.rest)*took, p.maxRest))
-}
-
-// rested reports whether a rest of the given length is enough for the orders that are waiting now.
-func (p pace) rested(rest time.Duration) bool {
-	return p.orders == nil || rest >= p.perOrder*time.Duration(min(p.orders(), maxOrders))
-}
-
-// paced returns a step that runs a task once it has rested. The jitter keeps workers that start together from staying in step.
-func (w *worker) paced(logger *zap.Logger, p pace, task func(context.Context) error) func(context.Context) (time.Duration, error) {
-	jitter := loop.Jitter{Below: 0.125, Above: 0.125}
-	var succeeded time.Time
-	return func(ctx context.Context) (time.Duration, error) {
-		began := w.now()
-		if !p.rested(began.Sub(succeeded)) {
-			return time.Second, nil
-		}
-		if err := task(ctx); err != nil {
-			succeeded = time.Time{} // A rest would be reported as a success.
-			return jitter.Apply(p.every), err
-		}
-		succeeded = w.now()
-		logger.Debug("housekeeping has run", zap.Duration("took", succeeded.Sub(began)))
-		return jitter.Apply(p.after(succeeded.Sub(began))), nil
 	}
 }

@@ -14,7 +14,7 @@ import (
 
 func TestPace(t *testing.T) {
 	t.Parallel()
-	p := pace{every: 2 * time.Second, rest: 20, maxRest: 15 * time.Second}
+	p := pace{every: 2 * time.Second, rest: 20}
 	require.Equal(t, 2*time.Second, p.after(time.Millisecond), "what is quick comes as often as it may")
 	require.Equal(t, 10*time.Second, p.after(500*time.Millisecond), "what is not has a twentieth of the time")
 	require.Equal(t, 15*time.Second, p.after(time.Minute), "but nothing is put off for ever")
@@ -28,10 +28,10 @@ func TestRestFollowsTheBacklog(t *testing.T) {
 		want   time.Duration // until the second run
 	}{
 		"None":    {func(time.Duration) int { return 0 }, 2 * time.Second},
-		"Steady":  {func(time.Duration) int { return 40_000 }, 40 * time.Second},
-		"Huge":    {func(time.Duration) int { return 5_000_000 }, 150 * time.Second},
-		"Growing": {func(elapsed time.Duration) int { return int(2000 * elapsed.Seconds()) }, 150 * time.Second},
-		"Drained": {func(elapsed time.Duration) int { return 100_000 - int(4000*elapsed.Seconds()) }, 20 * time.Second},
+		"Steady":  {func(time.Duration) int { return 40_000 }, 42 * time.Second},
+		"Huge":    {func(time.Duration) int { return 5_000_000 }, 45 * time.Second},
+		"Growing": {func(elapsed time.Duration) int { return int(2000 * elapsed.Seconds()) }, 45 * time.Second},
+		"Drained": {func(elapsed time.Duration) int { return 100_000 - int(4000*elapsed.Seconds()) }, 21 * time.Second},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -39,7 +39,7 @@ func TestRestFollowsTheBacklog(t *testing.T) {
 				ctx, stop := context.WithCancel(t.Context())
 				defer stop()
 				began, runs := time.Now(), 0
-				p := pace{every: 2 * time.Second, perOrder: time.Millisecond, orders: func() int { return tt.orders(time.Since(began)) }}
+				p := pace{every: 2 * time.Second, rows: func() int { return rowsPerOrphanCheck * tt.orders(time.Since(began)) }}
 				step := (&worker{now: time.Now}).paced(zaptest.NewLogger(t), p, func(context.Context) error {
 					if runs++; runs == 2 {
 						stop()

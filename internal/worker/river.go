@@ -3,6 +3,8 @@ package worker
 import (
 	"fmt"
 	"log/slog"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/google/uuid"
@@ -111,7 +113,7 @@ func (w *worker) jobWorkers() *river.Workers {
 func (w *worker) newRiver() (*river.Client[pgx.Tx], error) {
 	cfg := w.riverConfig()
 	cfg.Workers, cfg.Logger = w.jobWorkers(), w.riverLogger()
-	w.driver = riverpatch.New(w.riverPool, w.outbox.FetchJobs)
+	w.driver = riverpatch.New(w.riverPool, slices.Sorted(maps.Keys(cfg.Queues)), w.outbox.FetchJobs, w.now)
 	client, err := river.NewClient(w.driver, cfg)
 	if err != nil {
 		return nil, fmt.Errorf("making the River client: %w", err)

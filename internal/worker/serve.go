@@ -231,6 +231,7 @@ func (w *worker) serve(ctx, alive context.Context, admin *service.Admin) (err er
 	defer stopLoops()
 	running := w.housekeeping(ctx)
 	running.Go(func() { w.driver.Watch(ctx, !w.settings.ThroughPooler(), w.logger) })
+	running.Go(func() { w.sender.Watch(ctx) })
 	if w.kafka != nil {
 		running.Go(func() { w.sender.Publish(ctx, w.kafka) })
 	}

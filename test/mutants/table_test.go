@@ -136,8 +136,8 @@ var table = []mutant{
 	},
 	{
 		"a started key is purged", "outbox/internal/maintenance/keys.go",
-		one(`WHERE state = 'completed' AND expires_at < now()`,
-			`WHERE coalesce(expires_at, created_at + interval '1 day') < now()`),
+		one(`WHERE state = 'completed' AND expires_at >= $2 AND expires_at < now()`,
+			`WHERE coalesce(expires_at, created_at + interval '1 day') BETWEEN $2 AND now()`),
 		"./outbox", "TestSweepKeys/NeverAStartedKeyHoweverOld",
 		"its intent may still buy",
 	},
@@ -532,10 +532,30 @@ var table = []mutant{
 		"the intent would name one carrier and its label another",
 	},
 
+	// Positions.
+	{
+		"position: it passes an open transaction", "internal/platform/position/horizon.go",
+		one(`next.writers[id], settled = since, earlier(settled, since)`, `next.writers[id] = since`),
+		"./internal/platform/position", "TestPositionWaitsForAnOpenWriter",
+		"Kafka would get a parcel's events out of order, and a limit would miss a call in flight",
+	},
+	{
+		"position: no scan follows the first", "internal/platform/position/tracker.go",
+		one(`if from == nil || !t.now().Before(t.scanAt) {`, `if from == nil {`),
+		"./internal/worker/riverpatch", "TestFetchesKeepTheirOrderBehindDeadJobs",
+		"a retried job would never be fetched",
+	},
+	{
+		"position: parking an old order does not move it back", "outbox/internal/dispatch/session.go",
+		one(`s.d.rewind(t)`, `_ = t`),
+		"./outbox", "TestOrderOfServiceUnderASnapshot",
+		"newer orders would go first",
+	},
+
 	// Spend reservations.
 	{
 		"reservation: calls in flight are not counted", "outbox/internal/dispatch/state.go",
-		one(`THEN "+accountstate.InFlightSQL`, `THEN 0 * "+accountstate.InFlightSQL`),
+		one(`THEN (SELECT coalesce(sum(r.cents)`, `THEN 0 * (SELECT coalesce(sum(r.cents)`),
 		"./outbox", "TestCallsInFlightCountTowardsTheLimit",
 		"one batch could spend many times the limit",
 	},
@@ -547,7 +567,7 @@ var table = []mutant{
 	},
 	{
 		"reservation: a dead worker's is kept", "outbox/internal/dispatch/writes.go",
-		one("queueSettle(batch, `r.carrier = ANY ($1)`, w.swept)", ``),
+		one("queueSettle(batch, `r.intent_id = ANY (ARRAY(", "queueSettle(batch, `false AND r.intent_id = ANY (ARRAY("),
 		"./outbox", "TestDeadWorkerStrandsNoReservation",
 		"each crash would lower the limit permanently",
 	},
@@ -574,7 +594,7 @@ var table = []mutant{
 	},
 	{
 		"request limit: slots are not stored", "outbox/internal/dispatch/state.go",
-		one(`if s.RequestsPerMinute > 0 && !s.LastRequest.IsZero() {`, `if false {`),
+		one(`case s.RequestsPerMinute == 0 || s.LastRequest.IsZero() ||`, `case true ||`),
 		"./outbox", "TestRequestLimitCountsEveryRequest",
 		"every transaction would find the schedule empty",
 	},
@@ -739,7 +759,7 @@ var table = []mutant{
 	},
 	{
 		"an event is sent again while somebody is at it", "webhook/due.go",
-		one(`SET next_at = clock_timestamp() + make_interval(secs => $3)`, `SET next_at = now() + make_interval(secs => 0 * $3)`),
+		one(`SET next_at = clock_timestamp() + make_interval(secs => $2)`, `SET next_at = now() + make_interval(secs => 0 * $2)`),
 		"./webhook", "TestSendAgain/WhenItIsNotWrittenDownWhatBecameOfIt",
 		"two workers would send everything twice",
 	},

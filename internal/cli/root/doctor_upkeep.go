@@ -25,7 +25,7 @@ func checkUpkeep(ctx context.Context, r *report, pool *pgxpool.Pool) {
 		return
 	}
 	r.advise("snapshots", upkeep.SnapshotAge <= maxSnapshotAge,
-		fmt.Sprintf("%s has held back vacuum for %d transactions, so the job queue will slow down", upkeep.SnapshotHolder, upkeep.SnapshotAge),
+		fmt.Sprintf("%s has held back vacuum for %d transactions, so the queues are using more and more disk space", upkeep.SnapshotHolder, upkeep.SnapshotAge),
 		"If it is a backup, let it finish. For any other holder, see docs/operators/runbook.md#release-a-snapshot.")
 
 	remedy := "As the tables' owner, run these statements one by one:"

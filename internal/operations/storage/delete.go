@@ -9,6 +9,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 	"go.uber.org/zap"
+
+	"waybill/internal/platform/position"
 )
 
 const (
@@ -24,11 +26,11 @@ const (
 	searchAgainAfter = time.Hour
 )
 
-// dueSQL selects the due deletions of store $1, or those without a store if it is 0. During a recovery
-// it leaves out the objects of unknown labels: they may be all that remains of purchases that were lost.
+// dueSQL selects the due deletions of store $1, or those without a store if it is 0, from the position $2.
+// During a recovery it leaves out the objects of unknown labels: they may be all that remains of purchases that were lost.
 const dueSQL = `
 	FROM document_deletions AS d
-	WHERE coalesce(d.store_id, 0) = $1 AND d.retry_at <= now()
+	WHERE coalesce(d.store_id, 0) = $1 AND d.retry_at BETWEEN $2 AND now()
 		AND (NOT EXISTS (SELECT FROM recoveries WHERE ended_at IS NULL)
 			OR EXISTS (SELECT FROM labels AS l
 				WHERE l.label_id = substring(d.object_key FROM '_([0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12})_')::uuid))`
@@ -51,12 +53,20 @@ func (s *Stores) DeleteQueued(ctx context.Context) (n int, err error) {
 	return n, errors.Join(errs...)
 }
 
+// nextDeletion returns the position in the deletions of a store.
+func (s *Stores) nextDeletion(ctx context.Context, storeID int32) (time.Time, error) {
+	queue := position.ByTime("document_deletions", "document_deletions_due", fmt.Sprint("coalesce(store_id, 0) = ", storeID), "retry_at")
+	known, _ := s.deletions.LoadOrStore(storeID, position.NewSingle(s.DB, queue, s.Now))
+	single, _ := known.(position.Single)
+	return single.Next(ctx)
+}
+
 // take returns a batch of due keys, and postpones them by retryAfter.
-func (s *Stores) take(ctx context.Context, storeID int32) ([]string, error) {
+func (s *Stores) take(ctx context.Context, storeID int32, from time.Time) ([]string, error) {
 	rows, _ := s.DB.Query(ctx, `
-		UPDATE document_deletions SET retry_at = now() + make_interval(secs => $3)
-		WHERE object_key = ANY (ARRAY(SELECT d.object_key `+dueSQL+` ORDER BY d.retry_at LIMIT $2 FOR UPDATE OF d SKIP LOCKED))
-		RETURNING object_key`, storeID, deleteBatch, retryAfter.Seconds())
+		UPDATE document_deletions SET retry_at = now() + make_interval(secs => $4)
+		WHERE object_key = ANY (ARRAY(SELECT d.object_key `+dueSQL+` ORDER BY d.retry_at LIMIT $3 FOR UPDATE OF d SKIP LOCKED))
+		RETURNING object_key`, storeID, from, deleteBatch, retryAfter.Seconds())
 	keys, err := pgx.CollectRows(rows, pgx.RowTo[string])
 	if err != nil {
 		return nil, fmt.Errorf("reading queued deletions: %w", err)
@@ -69,7 +79,11 @@ func (s *Stores) take(ctx context.Context, storeID int32) ([]string, error) {
 func (s *Stores) locate(ctx context.Context, records []record) error {
 	ctx, cancel := context.WithTimeout(ctx, retryAfter)
 	defer cancel()
-	keys, err := s.take(ctx, 0)
+	from, err := s.nextDeletion(ctx, 0)
+	if err != nil {
+		return err
+	}
+	keys, err := s.take(ctx, 0, from)
 	if err != nil || len(keys) == 0 {
 		return err
 	}
@@ -109,8 +123,12 @@ func (s *Stores) locate(ctx context.Context, records []record) error {
 func (s *Stores) deleteFrom(ctx context.Context, r record) (int, error) {
 	ctx, cancel := context.WithTimeout(ctx, retryAfter)
 	defer cancel()
+	from, err := s.nextDeletion(ctx, r.id)
+	if err != nil {
+		return 0, err
+	}
 	var due bool
-	if err := s.DB.QueryRow(ctx, `SELECT EXISTS (SELECT `+dueSQL+`)`, r.id).Scan(&due); err != nil || !due {
+	if err := s.DB.QueryRow(ctx, `SELECT EXISTS (SELECT `+dueSQL+`)`, r.id, from).Scan(&due); err != nil || !due {
 		return 0, err
 	}
 	state, err := s.prove(ctx, r, 0)
@@ -126,7 +144,7 @@ func (s *Stores) deleteFrom(ctx context.Context, r record) (int, error) {
 	if err != nil {
 		return 0, err
 	}
-	keys, err := s.take(deleting, r.id)
+	keys, err := s.take(deleting, r.id, from)
 	if err != nil {
 		return 0, err
 	}

@@ -80,6 +80,8 @@ type Stores struct {
 	buckets sync.Map // by URL
 	logged  sync.Map // the last logged State, by location
 	metrics *metrics
+
+	deletions sync.Map // a position.Single, by store id
 }
 
 // New returns the stores of a database. It makes no request.

@@ -18,6 +18,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"waybill/internal/platform/bykey"
+	"waybill/internal/platform/position"
 )
 
 // timeout bounds one call. The batches that it has committed stay, so a retry continues the work.
@@ -36,6 +37,14 @@ type Table struct {
 
 	// Expires is true if rows are deleted after the time in their column expires_at.
 	Expires bool
+
+	expiry position.Single
+}
+
+// Tracked returns the table with a position, from which [Table.Maintain] searches for expired rows.
+func (t Table) Tracked(db *pgxpool.Pool, now func() time.Time) Table {
+	t.expiry = position.NewSingle(db, position.ByTime(t.Name, t.Name+"_expiry", "true", "expires_at"), now)
+	return t
 }
 
 // CatchUp applies all committed changes. Of the history that an upgrade has marked, it applies only the part since a time,
@@ -57,13 +66,17 @@ func (t Table) Maintain(ctx context.Context, db *pgxpool.Pool) (behind int, _ er
 	defer cancel()
 	var expired int
 	if t.Expires {
+		from, err := t.expiry.Next(ctx)
+		if err != nil {
+			return 0, err
+		}
 		if err := bykey.InOrder(db).QueryRow(ctx, `
 			WITH expired AS (
 				DELETE FROM `+t.Name+` WHERE ctid = ANY (ARRAY(
-					SELECT ctid FROM `+t.Name+` WHERE expires_at <= now() ORDER BY expires_at LIMIT $1 FOR UPDATE SKIP LOCKED
+					SELECT ctid FROM `+t.Name+` WHERE expires_at BETWEEN $2 AND now() ORDER BY expires_at LIMIT $1 FOR UPDATE SKIP LOCKED
 				)) RETURNING 1
 			)
-			SELECT count(*) FROM expired`, t.Batch).Scan(&expired); err != nil {
+			SELECT count(*) FROM expired`, t.Batch, from).Scan(&expired); err != nil {
 			return 0, fmt.Errorf("deleting expired rows of %s: %w", t.Name, err)
 		}
 	}

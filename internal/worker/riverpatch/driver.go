@@ -7,6 +7,7 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -15,6 +16,8 @@ import (
 	"github.com/riverqueue/river/rivertype"
 
 	"waybill/internal/platform/bykey"
+	"waybill/internal/platform/jobqueue"
+	"waybill/internal/platform/position"
 )
 
 // Driver is River's pgx driver with the overrides below.
@@ -30,13 +33,14 @@ type Driver struct {
 // unless it fails first. It must stop waiting when ctx ends.
 type Scheduler func(ctx context.Context, queue string, room int, fetch func(limit int) ([]*rivertype.JobRow, error)) error
 
-// New returns a driver on pool. Its client must not be PollOnly, and needs [Driver.Watch] to find jobs promptly.
-func New(pool *pgxpool.Pool, scheduler Scheduler) Driver {
+// New returns a driver on pool, for a client with the given queues. The client must not be PollOnly, and needs
+// [Driver.Watch] to find jobs promptly.
+func New(pool *pgxpool.Pool, queues []string, scheduler Scheduler, now func() time.Time) Driver {
 	driver := riverpgxv5.New(pool)
-	w := newWatcher(pool, driver.GetListener(&riverdriver.GetListenenerParams{}))
+	w := newWatcher(pool, queues, position.New(pool, jobqueue.Queue(queues), now), driver.GetListener(&riverdriver.GetListenenerParams{}))
 	running, stop := context.WithCancel(context.Background()) //nolint:forbidigo // It is only a signal, and no query uses it.
 	return Driver{Driver: driver, watcher: w, stop: stop, executor: executor{
-		Executor: driver.GetExecutor(), fetching: byKey(pool, inQueueOrder), finishing: byKey(pool, bykey.Replan),
+		Executor: driver.GetExecutor(), fetching: byKey(pool, bykey.NoBitmaps), finishing: byKey(pool, bykey.Replan),
 		pool: pool, watcher: w, scheduler: scheduler, running: running,
 	}}
 }
@@ -44,6 +48,9 @@ func New(pool *pgxpool.Pool, scheduler Scheduler) Driver {
 // StopWaiting makes every fetch that waits for the scheduler, now or later, return no jobs. Call it before stopping the
 // client, because River lets a fetch finish first. A fetch whose query has begun is not interrupted, so no job is stranded.
 func (d Driver) StopWaiting() { d.stop() }
+
+// DeadRows returns about how many finished jobs an old snapshot keeps in the queues, or 0 if they are few.
+func (d Driver) DeadRows() int { return d.watcher.tracker.DeadRows() }
 
 // GetListener implements [riverdriver.Driver].
 func (d Driver) GetListener(*riverdriver.GetListenenerParams) riverdriver.Listener { return d.watcher }
@@ -75,6 +82,7 @@ type executor struct {
 func (e executor) JobGetAvailable(
 	ctx context.Context, asked *riverdriver.JobGetAvailableParams,
 ) (fetched *riverdriver.JobGetAvailableResult, err error) {
+	ctx = jobqueue.WithTracker(ctx, e.watcher.tracker)
 	waiting, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(e.running, cancel)()

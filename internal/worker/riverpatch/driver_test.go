@@ -29,7 +29,7 @@ func TestNoCallIsBrokenOff(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, []int64{id}, cancelled, "River would end it")
 
-	cancelled, err = New(db, upTo(1)).GetExecutor().JobGetCancelRequested(t.Context(), asked)
+	cancelled, err = newDriver(db, upTo(1)).GetExecutor().JobGetCancelRequested(t.Context(), asked)
 	require.NoError(t, err)
 	require.Empty(t, cancelled)
 }
@@ -65,7 +65,7 @@ func TestABacklogIsScheduledInOneGo(t *testing.T) {
 		return searches() - before
 	}
 	require.Greater(t, schedule(riverpgxv5.New(db).GetExecutor()), backlog*backlog, "River compares each with every other")
-	require.Less(t, schedule(New(testdb.Pool(t, url), upTo(1)).GetExecutor()), 3*backlog)
+	require.Less(t, schedule(newDriver(testdb.Pool(t, url), upTo(1)).GetExecutor()), 3*backlog)
 }
 
 // River's own notifications are part of its transactions. If the first failed, no retry would ever run. If the second
@@ -77,7 +77,7 @@ func TestRiverSchedulesAndResignsWithoutNotifications(t *testing.T) {
 	testdb.Exec(t, db, `INSERT INTO river_job (state, args, kind, max_attempts, queue) VALUES ('retryable', '{}', 'blocking', 100, 'unserved')`)
 	workers := river.NewWorkers()
 	river.AddWorker(workers, river.WorkFunc(func(context.Context, *river.Job[blockingJob]) error { return nil }))
-	client, err := river.NewClient(New(db, upTo(1)), &river.Config{
+	client, err := river.NewClient(newDriver(db, upTo(1)), &river.Config{
 		TestOnly: true, Workers: workers, Logger: slog.New(slog.DiscardHandler),
 		Queues: map[string]river.QueueConfig{river.QueueDefault: {MaxWorkers: 1}},
 	})
@@ -94,7 +94,7 @@ func TestRiverSchedulesAndResignsWithoutNotifications(t *testing.T) {
 
 func TestOnlyTheCurrentLeaderResigns(t *testing.T) {
 	t.Parallel()
-	e := New(testdb.New(t), upTo(1)).GetExecutor()
+	e := newDriver(testdb.New(t), upTo(1)).GetExecutor()
 	term, err := e.LeaderAttemptElect(t.Context(), &riverdriver.LeaderElectParams{LeaderID: "first", TTL: time.Minute})
 	require.NoError(t, err)
 	resign := func(id string, electedAt time.Time) bool {
@@ -113,7 +113,7 @@ func TestStopWaitingEndsAWaitButNoQuery(t *testing.T) {
 	testdb.Exec(t, db, `INSERT INTO river_job (state, args, kind, max_attempts, queue) VALUES ('available', '{}', 'buy_label', 100, 'labels')`)
 	for _, hasTurn := range []bool{false, true} {
 		var driver Driver
-		driver = New(db, func(ctx context.Context, _ string, room int, fetch func(int) ([]*rivertype.JobRow, error)) error {
+		driver = newDriver(db, func(ctx context.Context, _ string, room int, fetch func(int) ([]*rivertype.JobRow, error)) error {
 			driver.StopWaiting()
 			<-ctx.Done()
 			if !hasTurn {

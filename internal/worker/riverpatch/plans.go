@@ -10,23 +10,13 @@ import (
 	"github.com/riverqueue/river/riverdriver/riverpgxv5"
 
 	"waybill/internal/platform/bykey"
+	"waybill/internal/platform/jobqueue"
 )
-
-// inQueueOrder keeps Postgres from sorting a whole queue to take its first jobs.
-const inQueueOrder = `, set_config('enable_bitmapscan', 'off', true)`
-
-// matchJob joins river_job to an id. The condition on the state is always true. The index of the queues ends with the id, and
-// while the table has no rows, the planner finds it as good as the primary key. The condition makes that index look more
-// expensive. It refers to the id, because the planner could otherwise use it to read all jobs first.
-func matchJob(id string) string {
-	return bykey.Match("river_job.id", id) +
-		` AND river_job.state = ANY (CASE WHEN ` + id + ` IS NOT NULL THEN (SELECT enum_range(NULL::river_job_state)) END)`
-}
 
 // joinsByKey changes the joins in the statements that fetch jobs and store their results.
 var joinsByKey = strings.NewReplacer(
-	"river_job.id = locked_jobs.id", matchJob("locked_jobs.id"),
-	"river_job.id = job_input.id", matchJob("job_input.id"),
+	"river_job.id = locked_jobs.id", jobqueue.MatchJob("locked_jobs.id"),
+	"river_job.id = job_input.id", jobqueue.MatchJob("job_input.id"),
 	"updated.id = river_job.id", "updated.id = job_input.id",
 )
 
@@ -49,5 +39,21 @@ func (q keyedQueries) Config() *pgxpool.Config { return q.config }
 
 // Query implements [pgx.Tx].
 func (q keyedQueries) Query(ctx context.Context, sql string, args ...any) (pgx.Rows, error) {
+	if from := jobqueue.PositionsIn(ctx); from != nil {
+		sql, args = fromPositions(sql, args, from)
+	}
 	return q.db.Query(ctx, joinsByKey.Replace(sql), args...)
+}
+
+// fromPositions makes River's fetch search each lane of its queue in turn, from the lane's position. Postgres reads
+// and locks nothing more once it has enough jobs.
+func fromPositions(fetch string, args []any, from jobqueue.Positions) (string, []any) {
+	const queueParameter = 4
+	queue, _ := args[queueParameter-1].(string)
+	lanes := jobqueue.Ranges(jobqueue.Lanes(queue), from, args...)
+	return strings.NewReplacer(
+		"locked_jobs AS (", "locked_jobs AS (SELECT job.id FROM "+lanes.As("lane")+", LATERAL (",
+		"AND queue = $4::text", "AND lane.queue = $4::text AND "+jobqueue.InLane,
+		"SKIP LOCKED", "SKIP LOCKED) AS job LIMIT $6::integer",
+	).Replace(fetch), lanes.Args()
 }

@@ -38,7 +38,7 @@ func TestNoFetchReadsTheBacklog(t *testing.T) {
 		for _, jobs := range []int{1, 1, 1, 1, 1, 1, 1, 5000} {
 			testdb.Exec(t, db, addJobs, "available", jobs)
 			plans()
-			queues, err := busyQueues(t.Context(), pool)
+			queues, err := busyQueues(t.Context(), pool, []string{"labels", "webhooks"}, nil)
 			require.NoError(t, err)
 			require.Equal(t, []string{"labels"}, queues)
 			fetched, err := e.JobGetAvailable(t.Context(), &riverdriver.JobGetAvailableParams{ClientID: "test", Queue: "labels", MaxAttemptedBy: 1, MaxToLock: 1})
@@ -56,7 +56,7 @@ func TestNoFetchReadsTheBacklog(t *testing.T) {
 		require.GreaterOrEqual(t, len(executed), 3)
 		return slices.MaxFunc(executed, func(a, b testdb.Plan) int { return a.Buffers - b.Buffers })
 	}
-	patched := func(pool *pgxpool.Pool) riverdriver.Driver[pgx.Tx] { return New(pool, upTo(1)) }
+	patched := func(pool *pgxpool.Pool) riverdriver.Driver[pgx.Tx] { return newDriver(pool, upTo(1)) }
 
 	for name, tc := range map[string]struct {
 		finished   int

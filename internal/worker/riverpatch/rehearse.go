@@ -3,19 +3,26 @@ package riverpatch
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/riverqueue/river/riverdriver"
 	"github.com/riverqueue/river/riverdriver/riverpgxv5"
 
+	"waybill/internal/platform/jobqueue"
+	"waybill/internal/platform/position"
 	"waybill/internal/platform/pressure"
 )
 
 // Rehearse runs the statements with which a worker looks for jobs and fetches them. It fetches from a made-up queue,
 // in a transaction that it rolls back, so it takes no job from a worker.
-func Rehearse(ctx context.Context, pool *pgxpool.Pool) error {
-	if _, err := busyQueues(ctx, pool); err != nil {
+func Rehearse(ctx context.Context, pool *pgxpool.Pool, now func() time.Time) error {
+	name := "rehearsal-" + uuid.NewString()
+	if _, err := busyQueues(ctx, pool, []string{name}, nil); err != nil {
+		return err
+	}
+	if err := position.New(pool, jobqueue.Queue([]string{name}), now).Advance(ctx); err != nil {
 		return err
 	}
 	if _, err := pool.Exec(ctx, pressure.ReadSQL); err != nil {
@@ -26,7 +33,6 @@ func Rehearse(ctx context.Context, pool *pgxpool.Pool) error {
 		return fmt.Errorf("beginning: %w", err)
 	}
 	defer func() { _ = tx.Rollback(ctx) }() // If this fails, the connection is closed and the server rolls back.
-	name := "rehearsal-" + uuid.NewString()
 	params := &riverdriver.JobGetAvailableParams{ClientID: name, Queue: name, MaxAttemptedBy: 1, MaxToLock: 1}
 	if _, err := tx.JobGetAvailable(ctx, params); err != nil {
 		return fmt.Errorf("fetching jobs: %w", err)

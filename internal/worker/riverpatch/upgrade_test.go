@@ -57,7 +57,7 @@ func TestRiverCallsEveryOverride(t *testing.T) {
 	t.Parallel()
 	s := new(spy)
 	pool := testdb.ConfiguredPool(t, testdb.URL(t), func(config *pgxpool.Config) { config.ConnConfig.Tracer = s })
-	s.Driver = New(pool, func(ctx context.Context, queue string, room int, fetch func(int) ([]*rivertype.JobRow, error)) error {
+	s.Driver = newDriver(pool, func(ctx context.Context, queue string, room int, fetch func(int) ([]*rivertype.JobRow, error)) error {
 		s.fetched.Store(true)
 		return upTo(1)(ctx, queue, room, fetch)
 	})

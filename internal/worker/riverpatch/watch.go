@@ -15,9 +15,11 @@ import (
 	"go.uber.org/zap"
 
 	"waybill/internal/platform/bykey"
+	"waybill/internal/platform/jobqueue"
 	"waybill/internal/platform/loop"
 	"waybill/internal/platform/monitor"
 	"waybill/internal/platform/notify"
+	"waybill/internal/platform/position"
 )
 
 const (
@@ -41,6 +43,8 @@ type watcher struct {
 	riverdriver.Listener
 
 	db        *pgxpool.Pool
+	queues    []string
+	tracker   *position.Tracker[jobqueue.Lane]
 	listening atomic.Bool
 
 	// woken signals that due has changed, and stirred asks for a poll soon.
@@ -50,8 +54,8 @@ type watcher struct {
 	due []string // The queues that River should fetch from.
 }
 
-func newWatcher(db *pgxpool.Pool, unused riverdriver.Listener) *watcher {
-	return &watcher{Listener: unused, db: db, woken: loop.NewSignal(), stirred: loop.NewSignal()}
+func newWatcher(db *pgxpool.Pool, queues []string, tracker *position.Tracker[jobqueue.Lane], unused riverdriver.Listener) *watcher {
+	return &watcher{Listener: unused, db: db, queues: queues, tracker: tracker, woken: loop.NewSignal(), stirred: loop.NewSignal()}
 }
 
 // Watch finds the jobs of the driver's client until ctx ends. listen must be false behind a transaction pooler.
@@ -60,6 +64,7 @@ func (d Driver) Watch(ctx context.Context, listen bool, logger *zap.Logger) {
 	if listen {
 		running.Go(func() { d.watcher.listen(ctx, logger) })
 	}
+	running.Go(func() { d.watcher.tracker.Run(ctx, logger) })
 	d.watcher.poll(ctx)
 	running.Wait()
 }
@@ -83,7 +88,7 @@ func (w *watcher) listen(ctx context.Context, logger *zap.Logger) {
 
 func (w *watcher) poll(ctx context.Context) {
 	for ctx.Err() == nil {
-		queues, _ := busyQueues(ctx, w.db) // River's own, rare poll logs a lasting error.
+		queues, _ := busyQueues(ctx, w.db, w.queues, w.tracker.Positions()) // River's own, rare poll logs a lasting error.
 		for _, queue := range queues {
 			w.wake(queue)
 		}
@@ -98,19 +103,20 @@ func (w *watcher) poll(ctx context.Context) {
 	}
 }
 
-// busyQueues returns the queues with available jobs, with a loose index scan that reads one entry per queue.
-func busyQueues(ctx context.Context, db *pgxpool.Pool) ([]string, error) {
+// busyQueues returns those of the queues that have available jobs.
+func busyQueues(ctx context.Context, db *pgxpool.Pool, queues []string, from jobqueue.Positions) ([]string, error) {
 	ctx, cancel := context.WithTimeout(ctx, pollTimeout)
 	defer cancel()
-	rows, _ := bykey.DB{Pool: db, Also: inQueueOrder}.Query(ctx, `
-		WITH RECURSIVE busy AS (
-			(SELECT queue FROM river_job WHERE state = 'available' ORDER BY queue LIMIT 1)
-			UNION ALL
-			SELECT next.queue FROM busy, LATERAL (
-				SELECT queue FROM river_job WHERE state = 'available' AND queue > busy.queue ORDER BY queue LIMIT 1
-			) AS next
-		)
-		SELECT queue FROM busy`)
+	sql, args := `
+		SELECT name FROM unnest($1::text[]) AS name
+		WHERE (SELECT true FROM river_job WHERE state = 'available' AND queue = name ORDER BY priority LIMIT 1)`, []any{queues}
+	if from != nil {
+		lanes := jobqueue.Ranges(jobqueue.Lanes(queues...), from)
+		sql, args = `
+			SELECT DISTINCT queue FROM `+lanes.As("lane")+`
+			WHERE (SELECT true FROM river_job WHERE `+jobqueue.InLane+` ORDER BY scheduled_at LIMIT 1)`, lanes.Args()
+	}
+	rows, _ := bykey.DB{Pool: db, Also: bykey.NoBitmaps}.Query(ctx, sql, args...)
 	found, err := pgx.CollectRows(rows, pgx.RowTo[string])
 	if err != nil {
 		return nil, fmt.Errorf("looking which queues have jobs: %w", err)

@@ -42,7 +42,7 @@ func newRig(t *testing.T) *rig {
 	t.Helper()
 	r := &rig{t: t, db: testdb.New(t), worked: make(chan struct{}, 100)}
 	fetched := loop.NewSignal()
-	r.driver = New(r.db, func(ctx context.Context, queue string, room int, fetch func(int) ([]*rivertype.JobRow, error)) error {
+	r.driver = newDriver(r.db, func(ctx context.Context, queue string, room int, fetch func(int) ([]*rivertype.JobRow, error)) error {
 		defer fetched.Raise()
 		return upTo(2)(ctx, queue, room, fetch)
 	})
@@ -121,4 +121,8 @@ func TestListeningResumesAfterALostConnection(t *testing.T) {
 	require.Eventually(t, func() bool {
 		return r.db.QueryRow(t.Context(), `SELECT pid`+listeners+` AND pid <> $1`, lost).Scan(nil) == nil
 	}, time.Minute, 20*time.Millisecond)
+}
+
+func newDriver(db *pgxpool.Pool, scheduler Scheduler) Driver {
+	return New(db, []string{river.QueueDefault, "labels"}, scheduler, time.Now)
 }

@@ -33,12 +33,16 @@ func MarkRemoved(ctx context.Context, tx pgx.Tx) (removed []string, err error) {
 			SELECT min(carrier) AS carrier FROM labels
 			UNION ALL
 			SELECT (SELECT min(carrier) FROM labels WHERE carrier > s.carrier) FROM sold AS s WHERE s.carrier IS NOT NULL
+		), dispatched AS ( -- Backwards, so that it reads only the newest version of each row.
+			SELECT max(carrier) AS carrier FROM dispatch_accounts
+			UNION ALL
+			SELECT (SELECT max(carrier) FROM dispatch_accounts WHERE carrier < d.carrier) FROM dispatched AS d WHERE d.carrier IS NOT NULL
 		), checked AS (
 			INSERT INTO unserved_accounts AS u (carrier)
 			SELECT carrier FROM (
 				SELECT carrier FROM account_names
 				UNION SELECT carrier FROM carrier_accounts
-				UNION SELECT carrier FROM dispatch_accounts
+				UNION SELECT carrier FROM dispatched WHERE carrier IS NOT NULL
 				UNION SELECT carrier FROM sold WHERE carrier IS NOT NULL
 				EXCEPT SELECT carrier FROM served_accounts
 				EXCEPT SELECT carrier FROM unserved_accounts WHERE removed

@@ -15,6 +15,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/operations/audit"
+	"waybill/internal/platform/bykey"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/txn"
 )
@@ -46,6 +47,9 @@ END`
 
 // HoldSQL is the State that holds an intent i at an account a, or NULL. A fault that only another order has met holds nothing.
 const HoldSQL = `nullif(nullif(` + StateSQL + `, 'active'), CASE WHEN a.fault_intent_id <> i.intent_id THEN a.fault END)`
+
+// DispatchRow is the [bykey.Newest] row of an account in dispatch_accounts.
+func DispatchRow(account string) string { return bykey.Newest("dispatch_accounts", "carrier", account) }
 
 // SystemActor is the actor of an automatic pause.
 const SystemActor = "waybill"
@@ -112,11 +116,11 @@ func (s Store) List(ctx context.Context) ([]Status, error) {
 			a.carrier, `+StateSQL+` AS state, a.fault_code AS carrier_code, coalesce(a.paused_by, '') AS paused_by, a.pause_reason,
 			coalesce(a.paused_at, a.fault_at) AS since, CASE WHEN a.throttled_until > now() THEN a.throttled_until END AS throttled_until,
 			`+largestSpendSQL+` AS spent_today_cents, a.daily_limit_cents, a.limit_time_zone,
-			least(`+doubtSQL+` + `+InFlightSQL+`, a.daily_limit_cents) AS reserved_cents,
+			least(`+unpricedSQL+` + `+doubtSQL+` + `+InFlightSQL+`, a.daily_limit_cents) AS reserved_cents,
 			coalesce(d.down, false) AS down,
 			coalesce(d.memory -> 'health', CASE WHEN d.down THEN '{"state": "down"}'::jsonb END, '{}') AS health
 		FROM carrier_accounts AS a
-		LEFT JOIN dispatch_accounts AS d ON d.carrier = a.carrier
+		LEFT JOIN LATERAL (SELECT * `+DispatchRow("a.carrier")+`) AS d ON true
 		ORDER BY a.carrier`)
 	all, err := pgx.CollectRows(rows, pgx.RowToStructByName[Status])
 	return all, txn.ReadError("list of accounts", err)

@@ -25,12 +25,12 @@ func (s *state) timeAside(w policy.Work) time.Duration {
 
 // reclassify moves tickets to or from the queues of the failing kinds, if any of those that would go next is in the wrong
 // queue. It reports whether it has moved any. A long queue takes several rounds.
-func reclassify(ctx context.Context, tx pgx.Tx, a *state, next []ticketRow) (bool, error) {
+func (s *Session) reclassify(ctx context.Context, tx pgx.Tx, a *state, next []ticketRow) (bool, error) {
 	misplaced := func(t ticketRow) bool { return a.Classify(t.Work) != t.Need }
 	if !slices.ContainsFunc(next, misplaced) {
 		return false, nil
 	}
-	tickets, err := heads(ctx, tx, a.config.Name, func(policy.Need) reach { return trialReach })
+	tickets, err := heads(ctx, tx, a.queues, func(policy.Need) reach { return trialReach })
 	if err != nil {
 		return false, err
 	}
@@ -40,8 +40,12 @@ func reclassify(ctx context.Context, tx pgx.Tx, a *state, next []ticketRow) (boo
 		UPDATE dispatch_tickets
 		SET need = need # $3, wake_at = CASE
 			WHEN route IS NULL THEN least(wake_at, now() + ($4::interval[])[array_position($1, work_id)]) ELSE now() END
-		WHERE work_id = ANY ($1::uuid[]) AND carrier = $2 AND need <> 0`,
+		WHERE work_id = ANY ($1::uuid[]) AND carrier || '' = $2 AND need <> 0`,
 		columns.Values(tickets, func(t *ticketRow) uuid.UUID { return t.ID }), a.config.Name, int16(policy.SetAside),
 		columns.Values(tickets, func(t *ticketRow) time.Duration { return a.timeAside(t.Work) }))
+	for _, t := range tickets {
+		t.Need ^= policy.SetAside
+		s.writes.reclassified = append(s.writes.reclassified, t)
+	}
 	return true, err
 }

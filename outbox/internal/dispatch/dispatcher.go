@@ -26,6 +26,7 @@ package dispatch
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"sync"
@@ -40,6 +41,7 @@ import (
 	"waybill/internal/platform/groupcommit"
 	"waybill/internal/platform/loop"
 	"waybill/internal/platform/monitor"
+	"waybill/internal/platform/position"
 	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/txn"
@@ -71,6 +73,10 @@ type Account struct {
 	Queue string
 }
 
+func namesOf(accounts []Account) []string {
+	return columns.Values(accounts, func(a *Account) string { return a.Name })
+}
+
 func (a Account) spacing() time.Duration {
 	return policy.Limits{RequestsPerMinute: a.RequestsPerMinute}.Spacing()
 }
@@ -93,7 +99,7 @@ type Config struct {
 	// Suspended reports whether all parked work must stay parked.
 	Suspended func() bool
 
-	// Manual leaves it to the caller to run each [Dispatcher.Round].
+	// Manual leaves it to the caller to run each [Dispatcher.Round] and [Dispatcher.Advance].
 	Manual bool
 
 	// MinBulkRate is [policy.Yield.Minimum]. If it is 0, bulk purchases never give way.
@@ -109,10 +115,13 @@ type Dispatcher struct {
 	// workers is the number of live workers, which multiplies Account.RatePerSecond.
 	workers atomic.Int64
 
-	// start begins the rounds, and stop ends them. nudged asks for one soon.
-	start, stop func()
-	running     sync.WaitGroup
-	nudged      loop.Signal
+	tickets *position.Tracker[lane]
+	flights *position.Tracker[flightLane]
+
+	// start begins the rounds, track begins to follow the positions, and stop ends both. nudged asks for a round soon.
+	start, track, stop func()
+	running            sync.WaitGroup
+	nudged             loop.Signal
 
 	mu     sync.Mutex
 	served map[string]Account
@@ -126,7 +135,17 @@ func New(ctx context.Context, cfg Config) *Dispatcher {
 	d.intake.yield.Minimum, d.intake.queues = float64(cfg.MinBulkRate), map[string]*queueIntake{}
 	d.workers.Store(1)
 	ctx, d.stop = context.WithCancel(ctx)
-	d.start = sync.OnceFunc(func() { d.running.Go(func() { d.run(ctx) }) })
+	d.tickets, d.flights = position.New(cfg.Txn.DB, d.ticketQueue(), cfg.Now), position.New(cfg.Txn.DB, d.flightQueue(), cfg.Now)
+	d.start = sync.OnceFunc(func() {
+		d.running.Go(func() { d.run(ctx) })
+		d.running.Go(func() { d.sumSpend(ctx) })
+	})
+	d.track = sync.OnceFunc(func() {
+		if !cfg.Manual && ctx.Err() == nil {
+			d.running.Go(func() { d.tickets.Run(ctx, cfg.Logger) })
+			d.running.Go(func() { d.flights.Run(ctx, cfg.Logger) })
+		}
+	})
 	return d
 }
 
@@ -142,9 +161,15 @@ func (d *Dispatcher) Serve(accounts ...Account) {
 	}
 }
 
+// Advance moves the positions of a Manual dispatcher.
+func (d *Dispatcher) Advance(ctx context.Context) error {
+	return errors.Join(d.tickets.Advance(ctx), d.flights.Advance(ctx))
+}
+
 // Close ends the rounds and commits the queued changes.
 func (d *Dispatcher) Close(ctx context.Context) error {
 	d.stop()
+	d.track() // It starts nothing any more, and a call that is still starting returns first.
 	d.running.Wait()
 	return d.changes.Close(ctx)
 }
@@ -153,6 +178,13 @@ func (d *Dispatcher) servedAccounts() []Account {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return slices.Collect(maps.Values(d.served))
+}
+
+// usedAccounts returns the names of the accounts that this process has read.
+func (d *Dispatcher) usedAccounts() []string {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return slices.Collect(maps.Keys(d.views))
 }
 
 func (d *Dispatcher) serves(name string) bool {

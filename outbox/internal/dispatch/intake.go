@@ -13,6 +13,7 @@ import (
 	"github.com/riverqueue/river/rivertype"
 
 	"waybill/internal/platform/groupcommit"
+	"waybill/internal/platform/jobqueue"
 	"waybill/internal/platform/loop"
 	"waybill/internal/platform/pressure"
 	"waybill/outbox/internal/dispatch/policy"
@@ -105,7 +106,7 @@ func (d *Dispatcher) awaitTurn(ctx context.Context, q *queueIntake, room int) (i
 // countNewBulk counts the bulk purchases among jobs, except those that a round has released and so has counted already.
 func countNewBulk(fetched []*rivertype.JobRow) (n int) {
 	for _, job := range fetched {
-		released := job.Queue != jobs.SharedQueue || job.ScheduledAt.Equal(jobs.Front)
+		released := job.Queue != jobs.SharedQueue || jobqueue.AtFront(job.ScheduledAt)
 		if job.Kind == (jobs.BuyLabel{}).Kind() && job.Priority > int(policy.High) && !released {
 			n++
 		}

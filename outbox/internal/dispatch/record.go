@@ -2,6 +2,7 @@ package dispatch
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -35,6 +36,32 @@ type record struct {
 
 	// Described is the account's health for processes that lack its configuration. It is zero while the account is healthy.
 	Described description `json:"health,omitzero"`
+
+	// Queues lets the estimate of an order's wait skip the tickets that an old snapshot keeps. It is nil without one.
+	Queues []storedQueue `json:"queues,omitzero"`
+}
+
+// storedQueue is a queue that has tickets, and the time of its oldest.
+type storedQueue struct {
+	Need   policy.Need  `json:"need"`
+	Class  policy.Class `json:"class"`
+	Caller string       `json:"caller_id"`
+	Since  time.Time    `json:"since"`
+}
+
+// includeInQueues makes Queues cover a ticket that is being parked, and reports whether it has changed them.
+func (r *record) includeInQueues(t Ticket) bool {
+	own := storedQueue{t.Need, t.Class, t.Caller, t.Since.Truncate(time.Microsecond)}
+	i := slices.IndexFunc(r.Queues, func(q storedQueue) bool { return q.Need == own.Need && q.Class == own.Class && q.Caller == own.Caller })
+	switch {
+	case i < 0:
+		r.Queues = append(r.Queues, own)
+	case own.Since.Before(r.Queues[i].Since):
+		r.Queues[i] = own
+	default:
+		return false
+	}
+	return true
 }
 
 type description struct {

@@ -63,8 +63,18 @@ type survey struct {
 	routes   []route
 	removed  []string
 
-	// due is true if a ticket's wake time has come, and stale if a permit or reservation has outlived its attempt.
-	due, stale bool
+	// due is the earliest wake time that has come, if any.
+	due *time.Time
+
+	// stale is true if a permit or reservation has outlived its attempt.
+	stale bool
+}
+
+// route is the oldest of the tickets of one class that wait for one account, and may move to the same accounts.
+type route struct {
+	head
+
+	accounts []string
 }
 
 // Round releases the parked work that its accounts allow, wakes the work that must decide again, and
@@ -97,7 +107,7 @@ func (d *Dispatcher) Round(ctx context.Context) (time.Duration, error) {
 	})
 	moves := sv.moves()
 	wait := idleRound
-	if len(locked) > 0 || len(moves) > 0 || sv.due {
+	if len(locked) > 0 || len(moves) > 0 || sv.due != nil {
 		if wait, err = d.release(ctx, sv, locked, moves); err != nil {
 			return 0, fmt.Errorf("releasing parked work: %w", err)
 		}
@@ -120,44 +130,46 @@ func (d *Dispatcher) survey(ctx context.Context, accounts []Account) (survey, er
 				})
 		}
 		d.queueLoad(batch, accounts, sv.accounts)
-		queueReadRoutes(batch, &sv.routes)
+		parked := d.tickets.Positions()
+		queueReadRoutes(batch, parked, func(l lane, accounts []string, since *time.Time) {
+			if since != nil {
+				sv.routes = append(sv.routes, route{head{l, *since}, accounts})
+			}
+		})
+		queueReadWake(batch, parked, func(at *time.Time) { sv.due = at })
 		accountstate.QueueReadRemoved(batch, &sv.removed)
-		batch.Queue(`
-			SELECT
-				coalesce((SELECT min(wake_at) FROM dispatch_tickets) <= now(), false),
-				EXISTS (SELECT FROM dispatch_permits AS p WHERE p.carrier = ANY ($1) AND NOT `+livePermit+`)
-				OR EXISTS (
-					SELECT FROM spend_reservations AS r
-					WHERE r.carrier = ANY ($1) AND `+idleReservation+` AND NOT (r.in_doubt AND `+accountstate.UnresolvedSQL+`)
-				)`, columns.Values(accounts, func(a *Account) string { return a.Name }),
-		).QueryRow(func(row pgx.Row) error { return row.Scan(&sv.due, &sv.stale) })
+		queueReadStale(batch, flightRanges(namesOf(accounts), d.flights.Positions()), &sv.stale)
 	})
 	return sv, err
 }
 
-// move is a route of which up to limit tickets should now use another account: those in a range of classes.
+// move is a route of which up to limit tickets should now use another account.
 type move struct {
 	route
-	classes [2]policy.Class
-	limit   int
+
+	limit int
 }
 
 // moves applies the rule by which a job chooses its account, so that a woken job does not come back.
 func (sv survey) moves() []move {
 	of := func(name string) policy.Standing { return standing(sv.accounts, name) }
 	var moves []move
+	tried := map[lane]bool{}
 	for _, r := range sv.routes {
-		for _, classes := range [][2]policy.Class{{policy.Resolve, policy.High}, {policy.Normal, policy.Background}} {
-			i, usable := policy.Prefer(r.Accounts, classes[1], of) // Packers' orders may prefer another account than the rest.
-			switch {
-			case sv.accounts[r.Account] == nil && !slices.Contains(sv.removed, r.Account): // The workers that know the account decide.
-			case len(r.Accounts) == 0 && of(r.Account).Silent:
-				moves = append(moves, move{r, classes, roundSize})
-			case usable && r.Accounts[i] != r.Account && of(r.Accounts[i]).Trial:
-				moves = append(moves, move{r, classes, 1})
-			case usable && r.Accounts[i] != r.Account:
-				moves = append(moves, move{r, classes, roundSize})
-			}
+		group := r.lane
+		if group.class = policy.Background; r.class <= policy.High { // Packers' orders may prefer another account than the rest.
+			group.class = policy.High
+		}
+		i, usable := policy.Prefer(r.accounts, group.class, of)
+		switch {
+		case sv.accounts[r.account] == nil && !slices.Contains(sv.removed, r.account): // The workers that know the account decide.
+		case len(r.accounts) == 0 && of(r.account).Silent:
+			moves = append(moves, move{r, roundSize})
+		case !usable || r.accounts[i] == r.account:
+		case !of(r.accounts[i]).Trial:
+			moves = append(moves, move{r, roundSize})
+		case !tried[group]:
+			moves, tried[group] = append(moves, move{r, 1}), true
 		}
 	}
 	return moves
@@ -169,10 +181,9 @@ func (d *Dispatcher) release(ctx context.Context, sv survey, accounts []Account,
 	if err != nil {
 		return 0, err
 	}
-	if allowed == 0 && !sv.due && !sv.stale && len(moves) == 0 {
-		if urgent, err := d.urgentWaits(ctx, accounts); !urgent || err != nil {
-			return busyRound, err // A transaction for each bulk purchase would cost more than the purchase.
-		}
+	urgentWaits := func(a Account) bool { return slices.ContainsFunc(sv.accounts[a.Name].queues, head.urgent) }
+	if allowed == 0 && sv.due == nil && !sv.stale && len(moves) == 0 && !slices.ContainsFunc(accounts, urgentWaits) {
+		return busyRound, nil // A transaction for each bulk purchase would cost more than the purchase.
 	}
 	if allowed > 0 {
 		accounts = d.inTurn(accounts)
@@ -185,14 +196,14 @@ func (d *Dispatcher) release(ctx context.Context, sv survey, accounts []Account,
 		}
 		left = allowed
 		woken := 0
-		if sv.due {
-			if woken, err = s.wake(ctx, tx, roundSize, `wake_at <= now() ORDER BY wake_at`); err != nil {
+		if sv.due != nil {
+			if woken, err = s.wake(ctx, tx, roundSize, `wake_at BETWEEN $3 AND now() ORDER BY wake_at`, *sv.due); err != nil {
 				return err
 			}
 		}
 		for _, m := range moves {
-			n, err := s.wake(ctx, tx, m.limit, `carrier = $3 AND route = $4 AND class BETWEEN $5 AND $6 ORDER BY class, since`,
-				m.Account, m.Accounts, int16(m.classes[0]), int16(m.classes[1]))
+			n, err := s.wake(ctx, tx, m.limit, `carrier = $3 AND route = $4 AND class = $5 AND since >= $6 ORDER BY since`,
+				m.account, m.accounts, int16(m.class), m.since)
 			if err != nil {
 				return err
 			}
@@ -226,7 +237,7 @@ func (s *Session) release(ctx context.Context, tx pgx.Tx, account string, bulkRo
 		return nil
 	}
 	bulkLimit := min(max(1, *bulkRoom), roundSize)
-	tickets, err := heads(ctx, tx, account, func(need policy.Need) reach {
+	tickets, err := heads(ctx, tx, a.queues, func(need policy.Need) reach {
 		room := a.Room(need, roundSize, a.now)
 		if room > 0 && a.ChoosesTrial(need, a.now) {
 			return trialReach
@@ -236,7 +247,7 @@ func (s *Session) release(ctx context.Context, tx pgx.Tx, account string, bulkRo
 	if err != nil {
 		return err
 	}
-	if moved, err := reclassify(ctx, tx, a, tickets); moved || err != nil {
+	if moved, err := s.reclassify(ctx, tx, a, tickets); moved || err != nil {
 		return err
 	}
 	left := map[policy.Need]int{}
@@ -247,6 +258,7 @@ func (s *Session) release(ctx context.Context, tx pgx.Tx, account string, bulkRo
 	}
 	tickets = slices.DeleteFunc(tickets, func(t ticketRow) bool { return t.obsolete })
 	parked := columns.Values(tickets, func(t *ticketRow) policy.Work { return t.Work })
+	now := a.clock(s.d.cfg.Now())
 	for _, r := range s.modify(account).Release(parked, roundSize, bulkLimit, a.now) {
 		t := tickets[r.Index].Ticket
 		if t.Bulk() {
@@ -254,7 +266,7 @@ func (s *Session) release(ctx context.Context, tx pgx.Tx, account string, bulkRo
 		}
 		left[t.Need]--
 		s.writes.unparked[t.Key] = true
-		s.writes.jobs = append(s.writes.jobs, t.job(account, a.config.Queue, !r.Unmetered))
+		s.writes.jobs = append(s.writes.jobs, t.job(account, a.config.Queue, !r.Unmetered, now))
 		if !r.Unmetered {
 			s.store(a, t, r.Grant, uuid.Nil)
 		}

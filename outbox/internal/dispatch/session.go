@@ -4,14 +4,18 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
+	"waybill/internal/platform/bykey"
 	"waybill/internal/platform/columns"
+	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/jobs"
+	"waybill/outbox/internal/txn"
 )
 
 // Session makes decisions for the accounts that one transaction has locked. They take effect with Write.
@@ -32,18 +36,22 @@ type Session struct {
 func (d *Dispatcher) Begin(ctx context.Context, tx pgx.Tx, accounts []Account, work []Key) (*Session, error) {
 	accounts = slices.SortedFunc(slices.Values(accounts), func(a, b Account) int { return cmp.Compare(a.Name, b.Name) })
 	accounts = slices.CompactFunc(accounts, func(a, b Account) bool { return a.Name == b.Name })
-	names := columns.Values(accounts, func(a *Account) string { return a.Name })
+	names := namesOf(accounts)
 	s := &Session{
 		d: d, accounts: map[string]*state{}, changed: map[string]bool{},
 		permits: map[Key]permitRow{}, reserved: map[uuid.UUID]string{}, writes: newWrites(),
 	}
 	batch := &pgx.Batch{}
-	// The conflict clause locks each existing row without changing it. All sessions lock in one order.
+	batch.Queue(bykey.NoScans + bykey.NoBitmaps)
+	// A conflict would read every version of an existing row, so only missing rows are inserted.
 	batch.Queue(`
-		INSERT INTO dispatch_accounts (carrier) SELECT unnest($1::text[])
-		ON CONFLICT (carrier) DO UPDATE SET down = false WHERE false`, names)
-	// Workers of earlier releases book slots without that lock.
-	batch.Queue(`SELECT FROM carrier_request_slots WHERE carrier = ANY ($1) ORDER BY carrier FOR UPDATE`, names)
+		INSERT INTO dispatch_accounts (carrier)
+		SELECT name FROM unnest($1::text[]) AS name WHERE (SELECT true `+accountstate.DispatchRow("name")+`) IS NULL
+		ON CONFLICT (carrier) DO NOTHING`, names)
+	// All sessions lock in one order. Workers of earlier releases book slots without the first lock.
+	batch.Queue(`
+		SELECT (SELECT true `+accountstate.DispatchRow("name")+` FOR NO KEY UPDATE), (SELECT true `+slotRow("name")+` FOR UPDATE)
+		FROM unnest($1::text[]) AS name`, names)
 	s.queueReadPermits(batch, work)
 	d.queueLoad(batch, accounts, s.accounts)
 	if err := tx.SendBatch(ctx, batch).Close(); err != nil {
@@ -214,6 +222,9 @@ func (s *Session) Park(account string, t Ticket) {
 		a.Waiting = append(a.Waiting, t.Need)
 		s.modify(account) // Saving it tells the waiting intents why.
 	}
+	if a.Queues != nil && a.includeInQueues(t) {
+		s.modify(account)
+	}
 }
 
 // Write stores the session's decisions in its transaction.
@@ -222,11 +233,16 @@ func (s *Session) Write(ctx context.Context, tx pgx.Tx) error {
 	for name := range s.changed {
 		s.accounts[name].queueSave(batch, s.d.serves(name))
 	}
-	s.writes.queue(batch)
+	s.writes.queue(batch, s.d.flights.Positions())
 	if batch.Len() > 0 {
 		if err := tx.SendBatch(ctx, batch).Close(); err != nil {
 			return fmt.Errorf("storing the dispatcher's decisions: %w", err)
 		}
 	}
+	txn.OnCommit(ctx, func() {
+		for _, t := range slices.Concat(slices.Collect(maps.Values(s.writes.parked)), s.writes.reclassified) {
+			s.d.rewind(t)
+		}
+	})
 	return jobs.InsertParams(ctx, tx, s.d.cfg.River, s.writes.jobs)
 }

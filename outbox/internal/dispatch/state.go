@@ -2,6 +2,7 @@ package dispatch
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -25,6 +26,12 @@ type state struct {
 	// now is the database's time of the reading, and readAt the process's.
 	now, readAt time.Time
 
+	// queues has the oldest ticket in each of the account's queues.
+	queues []head
+
+	// storedRequest is LastRequest as it was read.
+	storedRequest time.Time
+
 	// troubled is true if a sale would clear a fault, a throttle or a run of unreadable responses.
 	troubled bool
 
@@ -40,6 +47,18 @@ func (s *state) local(t time.Time) time.Time { return s.readAt.Add(t.Sub(s.now))
 
 // queueLoad reads the accounts into states.
 func (d *Dispatcher) queueLoad(batch *pgx.Batch, accounts []Account, states map[string]*state) {
+	names := namesOf(accounts)
+	for _, name := range names {
+		d.view(name)
+	}
+	d.track()
+	parked, queues := d.tickets.Positions(), map[string][]head{}
+	queueReadQueues(batch, names, parked, func(l lane, since *time.Time) {
+		if since != nil {
+			queues[l.account] = append(queues[l.account], head{l, *since})
+		}
+	})
+	ranges := flightRanges(names, d.flights.Positions())
 	var n int
 	var s state
 	var memory storedMemory
@@ -54,31 +73,23 @@ func (d *Dispatcher) queueLoad(batch *pgx.Batch, accounts []Account, states map[
 		columns.Read("num_nonnulls(a.fault, a.fault_intent_id, a.throttled_at) > 0 OR coalesce(a.unreadable_run, 0) > 0", &s.troubled),
 		columns.Read("coalesce(a.daily_limit_cents, 0)", &s.SpendLimit),
 		columns.Read("CASE WHEN a.daily_limit_cents > 0 THEN "+accountstate.ChargedSQL+" ELSE 0 END", &s.Spent),
-		columns.Read("CASE WHEN a.daily_limit_cents > 0 THEN "+accountstate.InFlightSQL+" ELSE 0 END", &s.Reserved),
-		columns.Read("(SELECT count(*) FROM dispatch_permits AS p WHERE p.carrier = c.name AND p.purchase AND "+livePermit+")", &s.InFlight),
-		columns.Read("(SELECT last_at FROM carrier_request_slots WHERE carrier = c.name)", columns.ZeroIfNull(&s.LastRequest)),
-		columns.Read(`ARRAY(
-				SELECT n.need FROM unnest($2::smallint[]) AS n (need)
-				WHERE (
-					SELECT true FROM dispatch_tickets AS t WHERE t.carrier = c.name AND t.need = n.need
-					ORDER BY t.class, t.caller_id, t.since LIMIT 1
-				)
-			)`, &s.Waiting),
-		columns.Read("coalesce((SELECT memory FROM dispatch_accounts WHERE carrier = c.name), '{}')", &memory),
+		columns.Read("CASE WHEN a.daily_limit_cents > 0 THEN (SELECT coalesce(sum(r.cents), 0)::bigint "+flyingReserved+") ELSE 0 END", &s.Reserved),
+		columns.Read("(SELECT count(*) "+accountPermits+" AND p.purchase AND "+livePermit+")", &s.InFlight),
+		columns.Read("(SELECT last_at "+slotRow("c.name")+")", columns.ZeroIfNull(&s.LastRequest)),
+		columns.Read("coalesce((SELECT memory "+accountstate.DispatchRow("c.name")+"), '{}')", &memory),
 		columns.Read("clock_timestamp()", &s.now),
 	}
 	batch.Queue(`
 		SELECT `+selected.SQL()+`
-		FROM unnest($1::text[]) WITH ORDINALITY AS c (name, n)
-		LEFT JOIN carrier_accounts AS a ON a.carrier = c.name`,
-		columns.Values(accounts, func(a *Account) string { return a.Name }),
-		columns.Values(policy.StoredNeeds, func(n *policy.Need) int16 { return int16(*n) }),
+		FROM `+ranges.NumberedAs("c")+`
+		LEFT JOIN carrier_accounts AS a ON a.carrier = c.name`, ranges.Args()...,
 	).Query(func(rows pgx.Rows) error {
 		return selected.ForEach(rows, func() error {
 			s.readAt = d.cfg.Now()
 			s.Memory, s.record = memory.Memory, memory.record
 			s.Forget(s.now)
-			s.config = accounts[n-1]
+			s.config, s.storedRequest = accounts[n-1], s.LastRequest
+			s.setQueues(queues[s.config.Name], parked != nil)
 			s.DoubtBudget, s.Resolves, s.Configuration = s.config.DoubtBudget, s.config.Resolves, s.config.Configuration
 			s.QuietPeriod = s.config.QuietPeriod
 			s.Limits = policy.Limits{
@@ -89,6 +100,22 @@ func (d *Dispatcher) queueLoad(batch *pgx.Batch, accounts []Account, states map[
 			return nil
 		})
 	})
+}
+
+// slotRow is the [bykey.Newest] row of an account in carrier_request_slots.
+func slotRow(account string) string { return bykey.Newest("carrier_request_slots", "carrier", account) }
+
+// setQueues notes what is parked. If publish is true, the next save stores the queues for other processes.
+func (s *state) setQueues(queues []head, publish bool) {
+	s.queues, s.Queues = queues, nil
+	for _, need := range policy.StoredNeeds {
+		if slices.ContainsFunc(queues, func(q head) bool { return q.need == need }) {
+			s.Waiting = append(s.Waiting, need)
+		}
+	}
+	if publish {
+		s.Queues = columns.Values(queues, func(q *head) storedQueue { return storedQueue{q.need, q.class, q.caller, q.since} })
+	}
 }
 
 // queueSave stores what the policy has changed. Only a worker knows all of an account's limits, so only
@@ -108,11 +135,16 @@ func (s *state) queueSave(batch *pgx.Batch, describe bool) {
 		SET memory = $2, down = CASE WHEN $4 THEN $3 ELSE down END,
 			bottleneck = CASE WHEN $4 THEN coalesce($5, bottleneck) ELSE bottleneck END,
 			pace_seconds = CASE WHEN $4 THEN $6 ELSE pace_seconds END
-		WHERE carrier = $1`, s.config.Name, storedMemory{s.Memory, s.record}, s.Described.InOutage, describe, bottleneck, s.Interval().Seconds())
-	if s.RequestsPerMinute > 0 && !s.LastRequest.IsZero() {
+		WHERE ctid = (SELECT ctid `+accountstate.DispatchRow("$1")+`)`,
+		s.config.Name, storedMemory{s.Memory, s.record}, s.Described.InOutage, describe, bottleneck, s.Interval().Seconds())
+	switch {
+	case s.RequestsPerMinute == 0 || s.LastRequest.IsZero() || s.LastRequest.Equal(s.storedRequest):
+	case s.storedRequest.IsZero():
 		batch.Queue(`
-			INSERT INTO carrier_request_slots AS s (carrier, last_at) VALUES ($1, $2)
-			ON CONFLICT (carrier) DO UPDATE SET last_at = $2 WHERE s.last_at <> $2`, s.config.Name, s.LastRequest)
+			INSERT INTO carrier_request_slots (carrier, last_at) VALUES ($1, $2) ON CONFLICT (carrier) DO UPDATE SET last_at = $2`,
+			s.config.Name, s.LastRequest)
+	default:
+		batch.Queue(`UPDATE carrier_request_slots SET last_at = $2 WHERE ctid = (SELECT ctid `+slotRow("$1")+`)`, s.config.Name, s.LastRequest)
 	}
 }
 
@@ -121,7 +153,7 @@ func (d *Dispatcher) read(ctx context.Context, queue func(*pgx.Batch)) error {
 	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
 	defer cancel()
 	batch := &pgx.Batch{}
-	batch.Queue(bykey.Settings)
+	batch.Queue(bykey.Settings + bykey.NoBitmaps)
 	queue(batch)
 	return txn.ReadError("carrier account", d.cfg.Txn.DB.SendBatch(ctx, batch).Close())
 }

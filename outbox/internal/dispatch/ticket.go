@@ -3,7 +3,6 @@ package dispatch
 import (
 	"context"
 	"encoding/binary"
-	"slices"
 	"strconv"
 	"time"
 
@@ -13,6 +12,7 @@ import (
 
 	"waybill/internal/platform/bykey"
 	"waybill/internal/platform/columns"
+	"waybill/internal/platform/jobqueue"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/jobs"
 )
@@ -70,14 +70,14 @@ func OrderedAt(intentID uuid.UUID, createdAt time.Time) time.Time {
 var Parked = river.JobSnooze(time.Second) //nolint:errname // It is a result, not a failure.
 
 // job returns the River job of a ticket that is released or woken. An empty queue means the default.
-func (t *Ticket) job(account, queue string, permit bool) river.InsertManyParams {
+func (t *Ticket) job(account, queue string, permit bool, now time.Time) river.InsertManyParams {
 	args := jobs.Resume(t.Kind, t.ID, account, jobs.Resumed{Retries: t.Retries, Permit: permit})
 	opts := &river.InsertOpts{}
 	if _, purchase := args.(jobs.BuyLabel); purchase {
 		opts.Queue, opts.Priority = queue, max(1, int(t.Class))
 		if queue == jobs.SharedQueue {
 			// Behind a backlog of new orders, the job would keep its permit unused until all of those were parked.
-			opts.ScheduledAt, opts.Priority = jobs.Front, min(opts.Priority, int(policy.Normal))
+			opts.ScheduledAt, opts.Priority = jobqueue.Front(now), min(opts.Priority, int(policy.Normal))
 		}
 	}
 	return river.InsertManyParams{Args: args, InsertOpts: opts}
@@ -122,38 +122,31 @@ type reach struct {
 
 var trialReach = reach{all: policy.TrialCandidates, bulk: policy.TrialCandidates, bothEnds: true}
 
-// heads returns an account's next tickets for each need, class and caller. It reads one index entry per ticket returned, however
-// many are parked.
-func heads(ctx context.Context, tx pgx.Tx, account string, reachOf func(policy.Need) reach) ([]ticketRow, error) {
-	const queue = `
-		SELECT * FROM dispatch_tickets
-		WHERE carrier = $1 AND need = lane.need AND class = lane.class AND caller_id = lane.caller_id AND kind = ANY ($3)`
-	const limit = `coalesce((CASE WHEN lane.need <> $5 AND lane.class > $6 THEN $7::integer[] ELSE $2::integer[] END)[lane.need + 1], 0)`
-	var all, bulk []int
-	var bothEnds []bool
-	for need := range slices.Max(policy.StoredNeeds) + 1 {
-		r := reachOf(need)
-		all, bulk, bothEnds = append(all, r.all), append(bulk, r.bulk), append(bothEnds, r.bothEnds)
+// heads returns the next tickets of each queue. It reads one index entry per ticket returned, however many are parked.
+func heads(ctx context.Context, tx pgx.Tx, queues []head, reachOf func(policy.Need) reach) ([]ticketRow, error) {
+	reaches := map[policy.Need]reach{}
+	for _, need := range policy.StoredNeeds {
+		reaches[need] = reachOf(need)
 	}
+	lanes := columns.UnnestAfter([]any{jobs.Kinds, jobs.BuyLabel{}.Kind()}, queues, laneColumns(
+		columns.Of("both_ends", "boolean", func(q *head) bool { return reaches[q.need].bothEnds }),
+		columns.Of("most", "integer", func(q *head) int {
+			if q.urgent() {
+				return reaches[q.need].all
+			}
+			return reaches[q.need].bulk
+		}))...)
+	const queue = `SELECT * FROM dispatch_tickets WHERE ` + inQueue + ` AND kind = ANY ($1)`
 	var t ticketRow
 	selected := append(ticketColumns(&t),
-		columns.Read("t.kind = $4 AND coalesce((SELECT finished_at IS NOT NULL FROM label_intents WHERE intent_id = t.work_id), true)", &t.obsolete))
+		columns.Read("t.kind = $2 AND coalesce((SELECT finished_at IS NOT NULL FROM label_intents WHERE intent_id = t.work_id), true)", &t.obsolete))
 	rows, _ := tx.Query(ctx, `
-		WITH RECURSIVE lane AS (
-			(SELECT need, class, caller_id FROM dispatch_tickets WHERE carrier = $1 ORDER BY need, class, caller_id LIMIT 1)
-			UNION ALL
-			SELECT next.* FROM lane, LATERAL (
-				SELECT need, class, caller_id FROM dispatch_tickets
-				WHERE carrier = $1 AND (need, class, caller_id) > (lane.need, lane.class, lane.caller_id)
-				ORDER BY need, class, caller_id LIMIT 1
-			) AS next
-		)
 		SELECT `+selected.SQL()+`
-		FROM lane, LATERAL (
-			(`+queue+` ORDER BY since, work_id LIMIT `+limit+`)
+		FROM `+lanes.As("lane")+`, LATERAL (
+			(`+queue+` ORDER BY since, work_id LIMIT lane.most)
 			UNION ALL
-			(`+queue+` ORDER BY since DESC, work_id DESC LIMIT CASE WHEN ($8::boolean[])[lane.need + 1] THEN `+limit+` ELSE 0 END)
-		) AS t`, account, all, jobs.Kinds, jobs.BuyLabel{}.Kind(), int16(policy.Request), int16(policy.High), bulk, bothEnds)
+			(`+queue+` ORDER BY since DESC, work_id DESC LIMIT CASE WHEN lane.both_ends THEN lane.most ELSE 0 END)
+		) AS t`, lanes.Args()...)
 	var tickets []ticketRow
 	seen := map[Key]bool{} // The ends of a short queue overlap.
 	err := selected.ForEach(rows, func() error {
@@ -163,49 +156,6 @@ func heads(ctx context.Context, tx pgx.Tx, account string, reachOf func(policy.N
 		return nil
 	})
 	return tickets, err
-}
-
-// urgentWaits reports whether any work that is parked for the accounts is not a bulk purchase.
-func (d *Dispatcher) urgentWaits(ctx context.Context, accounts []Account) (urgent bool, err error) {
-	err = d.read(ctx, func(batch *pgx.Batch) {
-		batch.Queue(`
-			SELECT EXISTS (
-				SELECT FROM unnest($1::text[]) AS c (name), unnest($2::smallint[]) AS n (need), LATERAL (
-					SELECT t.class FROM dispatch_tickets AS t WHERE t.carrier = c.name AND t.need = n.need
-					ORDER BY t.class, t.caller_id, t.since LIMIT 1
-				) AS first
-				WHERE n.need = $3 OR first.class <= $4
-			)`,
-			columns.Values(accounts, func(a *Account) string { return a.Name }),
-			columns.Values(policy.StoredNeeds, func(n *policy.Need) int16 { return int16(*n) }), int16(policy.Request), int16(policy.High),
-		).QueryRow(func(row pgx.Row) error { return row.Scan(&urgent) })
-	})
-	return urgent, err
-}
-
-// route is a group of tickets that wait for one account and may move to the same others.
-type route struct {
-	Account  string
-	Accounts []string
-}
-
-// queueReadRoutes reads the distinct routes with a loose index scan.
-func queueReadRoutes(batch *pgx.Batch, routes *[]route) {
-	batch.Queue(`
-		WITH RECURSIVE r AS (
-			(SELECT carrier, route FROM dispatch_tickets WHERE route IS NOT NULL ORDER BY carrier, route LIMIT 1)
-			UNION ALL
-			SELECT next.* FROM r, LATERAL (
-				SELECT carrier, route FROM dispatch_tickets
-				WHERE route IS NOT NULL AND (carrier, route) > (r.carrier, r.route)
-				ORDER BY carrier, route LIMIT 1
-			) AS next
-		)
-		SELECT carrier, route FROM r`,
-	).Query(func(rows pgx.Rows) (err error) {
-		*routes, err = pgx.CollectRows(rows, pgx.RowToStructByPos[route])
-		return err
-	})
 }
 
 // wake turns up to limit tickets back into jobs without a permit, and returns how many. selection is
@@ -223,7 +173,7 @@ func (s *Session) wake(ctx context.Context, tx pgx.Tx, limit int, selection stri
 		RETURNING `+selected.SQL(), append([]any{limit, jobs.Kinds}, args...)...)
 	tickets, err := pgx.CollectRows(rows, columns.RowTo(selected, &ticket))
 	for _, t := range tickets {
-		s.writes.jobs = append(s.writes.jobs, t.job(t.account, "", false))
+		s.writes.jobs = append(s.writes.jobs, t.job(t.account, "", false, time.Time{}))
 	}
 	return len(tickets), err
 }

@@ -21,10 +21,11 @@ import (
 // livePermit is true if a permit p counts. One whose slot is far ahead predates a change of the clock.
 const livePermit = `(p.expires_at > now() AND p.slot_at < now() + interval '10 minutes')`
 
-// idleReservation is true if a reservation r belongs to no attempt in flight.
-const idleReservation = `NOT EXISTS (
-	SELECT FROM dispatch_permits AS p WHERE p.work_id = r.intent_id AND p.carrier = r.carrier AND p.purchase AND ` + livePermit + `
-)`
+// idleReservation is true if a reservation r belongs to no attempt in flight. The order selects the primary key.
+const idleReservation = `(
+	SELECT true FROM dispatch_permits AS p
+	WHERE p.work_id = r.intent_id AND p.carrier || '' = r.carrier AND p.purchase AND ` + livePermit + ` ORDER BY p.kind LIMIT 1
+) IS NULL`
 
 type (
 	ticketRow struct {
@@ -62,6 +63,9 @@ type writes struct {
 	reservations map[uuid.UUID]reservationRow
 	jobs         []river.InsertManyParams
 
+	// reclassified are the tickets that have moved to another queue.
+	reclassified []ticketRow
+
 	// swept are the accounts whose expired permits are removed.
 	swept []string
 }
@@ -73,7 +77,7 @@ func newWrites() writes {
 	}
 }
 
-func (w *writes) queue(batch *pgx.Batch) {
+func (w *writes) queue(batch *pgx.Batch, from flightPositions) {
 	w.queueTickets(batch)
 	ended := columns.Values(w.ended, func(p *endedPermit) uuid.UUID { return p.ID })
 	if len(ended) > 0 {
@@ -96,15 +100,16 @@ func (w *writes) queue(batch *pgx.Batch) {
 		queueSettle(batch, `r.intent_id = ANY ($1)`, ended)
 	}
 	if len(w.swept) > 0 {
-		batch.Queue(`DELETE FROM dispatch_permits AS p WHERE p.carrier = ANY ($1) AND NOT `+livePermit, w.swept)
-		queueSettle(batch, `r.carrier = ANY ($1)`, w.swept)
+		accounts := flightRanges(w.swept, from)
+		batch.Queue(`DELETE FROM dispatch_permits WHERE ctid = ANY (ARRAY(`+expiredPermits(accounts)+`))`, accounts.Args()...)
+		queueSettle(batch, `r.intent_id = ANY (ARRAY(SELECT r.intent_id FROM `+reservationsOf(accounts)+`))`, accounts.Args()...)
 	}
 }
 
 // queueSettle ends the selected reservations whose attempt is over. The intent's own row decides, so a
 // dead worker leaves nothing behind: the price of an open call is in doubt, and any other is freed. If the
 // label has no price, the freed estimate is added to the day's spend.
-func queueSettle(batch *pgx.Batch, selection string, arg any) {
+func queueSettle(batch *pgx.Batch, selection string, args ...any) {
 	idle := selection + ` AND ` + idleReservation
 	batch.Queue(`
 		WITH freed AS (DELETE FROM spend_reservations AS r WHERE `+idle+` AND NOT `+accountstate.UnresolvedSQL+` RETURNING r.*)
@@ -117,8 +122,8 @@ func queueSettle(batch *pgx.Batch, selection string, arg any) {
 		-- A reservation in doubt has already counted on its own day.
 		WHERE NOT r.in_doubt AND l.carrier = r.carrier AND l.cost_unknown AND NOT l.billed_on_use
 		GROUP BY r.carrier, l.currency
-		ON CONFLICT (hour, carrier, currency, backend) DO UPDATE SET estimated_cents = s.estimated_cents + excluded.estimated_cents`, arg)
-	batch.Queue(`UPDATE spend_reservations AS r SET in_doubt = true WHERE NOT r.in_doubt AND `+idle, arg)
+		ON CONFLICT (hour, carrier, currency, backend) DO UPDATE SET estimated_cents = s.estimated_cents + excluded.estimated_cents`, args...)
+	batch.Queue(`UPDATE spend_reservations AS r SET in_doubt = true WHERE r.in_doubt::integer = 0 AND `+idle, args...) // The cast selects the primary key.
 }
 
 func (w *writes) queueTickets(batch *pgx.Batch) {
@@ -178,10 +183,11 @@ func (w *writes) queuePermits(batch *pgx.Batch) {
 		columns.Of("expires_at", "timestamptz", func(p *permitRow) time.Time { return p.expires }),
 		columns.Of("holder", "uuid", func(p *permitRow) *uuid.UUID { return columns.NullIfZero(p.holder) }))
 	batch.Queue(`
-		INSERT INTO dispatch_permits (`+table.Names()+`) SELECT * FROM `+table.As("t")+`
+		INSERT INTO dispatch_permits AS p (`+table.Names()+`) SELECT * FROM `+table.As("t")+`
 		ON CONFLICT (work_id, kind) DO UPDATE
 		SET carrier = excluded.carrier, purchase = excluded.purchase, slot_at = excluded.slot_at,
-			expires_at = excluded.expires_at, holder = excluded.holder`, table.Args()...)
+			expires_at = excluded.expires_at, holder = excluded.holder,
+			granted_at = CASE WHEN p.carrier = excluded.carrier THEN p.granted_at ELSE excluded.granted_at END`, table.Args()...)
 }
 
 func (w *writes) queueReservations(batch *pgx.Batch) {
@@ -197,6 +203,6 @@ func (w *writes) queueReservations(batch *pgx.Batch) {
 	batch.Queue(`
 		INSERT INTO spend_reservations (`+table.Names()+`) SELECT * FROM `+table.As("t")+`
 		ON CONFLICT (intent_id) DO UPDATE
-		SET carrier = excluded.carrier, cents = excluded.cents, doubt_cents = excluded.doubt_cents, in_doubt = false, reserved_at = now()`,
+		SET carrier = excluded.carrier, cents = excluded.cents, doubt_cents = excluded.doubt_cents, in_doubt = false, reserved_at = excluded.reserved_at`,
 		table.Args()...)
 }

@@ -3,6 +3,7 @@
 package events
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -11,6 +12,9 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/riverqueue/river"
 
+	"waybill/internal/platform/bykey"
+	"waybill/internal/platform/eventqueue"
+	"waybill/internal/platform/position"
 	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/txn"
 	"waybill/outbox/internal/waiters"
@@ -107,16 +111,18 @@ func Publish(
 }
 
 // Requeue enqueues a job for every endpoint with due deliveries.
-func Requeue(ctx context.Context, runner txn.Runner, client *river.Client[pgx.Tx]) error {
+func Requeue(ctx context.Context, runner txn.Runner, client *river.Client[pgx.Tx], tracker *position.Tracker[eventqueue.Lane]) error {
+	untracked := tracker.Advance(ctx) // After an error, the query below reads from the start.
+	endpoints, args := eventqueue.Endpoints(tracker.Positions())
 	err := runner.InTx(ctx, "ring_events", func(ctx context.Context, tx pgx.Tx) error {
-		rows, err := tx.Query(ctx, `
+		rows, err := bykey.QueryUnder(ctx, tx, bykey.Settings+bykey.NoBitmaps, `
 			SELECT e.endpoint_id
-			FROM webhook_endpoints AS e
-			WHERE e.disabled_at IS NULL AND (e.rests_until IS NULL OR e.rests_until <= now())
-				AND EXISTS (
-					SELECT 1 FROM webhook_deliveries AS d
-					WHERE d.endpoint_id = e.endpoint_id AND d.state = 'due' AND d.next_at <= now()
-				)`)
+			FROM `+endpoints+`
+			WHERE CASE WHEN e.disabled_at IS NULL AND (e.rests_until IS NULL OR e.rests_until <= now()) THEN (
+				SELECT true FROM webhook_deliveries AS d
+				WHERE d.endpoint_id = e.endpoint_id AND d.state = 'due' AND d.due_since >= start.retries AND d.next_at <= now()
+				ORDER BY d.due_since LIMIT 1
+			) END`, args...)
 		if err != nil {
 			return err
 		}
@@ -126,7 +132,7 @@ func Requeue(ctx context.Context, runner txn.Runner, client *river.Client[pgx.Tx
 		}
 		return jobs.Insert(ctx, tx, client, sends)
 	})
-	if err != nil {
+	if err := cmp.Or(err, untracked); err != nil {
 		return fmt.Errorf("requeueing events: %w", err)
 	}
 	return nil

@@ -16,6 +16,7 @@ import (
 	"go.uber.org/zap/exp/zapslog"
 
 	"waybill/internal/platform/columns"
+	"waybill/internal/platform/jobqueue"
 	"waybill/internal/platform/notify"
 	"waybill/outbox/internal/txn"
 )
@@ -31,9 +32,6 @@ func NewInserter(db *pgxpool.Pool, logger *zap.Logger) (*river.Client[pgx.Tx], e
 	return river.NewClient(silentDriver{riverpgxv5.New(db)}, &river.Config{Logger: Logger(logger), Hooks: []rivertype.Hook{&databaseClock{}}})
 }
 
-// Front is the ScheduledAt of a job that is available ahead of all others of its priority. Such jobs keep their order.
-var Front = time.Unix(0, 0)
-
 // databaseClock schedules jobs by the database's clock, so that an API with a fast clock does not
 // delay them.
 type databaseClock struct{ river.HookDefaults }
@@ -43,7 +41,7 @@ func (*databaseClock) InsertBegin(_ context.Context, params *rivertype.JobInsert
 	switch {
 	case params.State == rivertype.JobStateAvailable:
 		params.ScheduledAt = new(time.Time)
-	case params.ScheduledAt != nil && params.ScheduledAt.Equal(Front):
+	case params.ScheduledAt != nil && jobqueue.AtFront(*params.ScheduledAt):
 		params.State = rivertype.JobStateAvailable
 	}
 	return nil
@@ -79,6 +77,6 @@ func InsertParams(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx], 
 // later delete them costs about 10% more database time per label.
 func QueueDelete(batch *pgx.Batch, ids []int64) {
 	if len(ids) > 0 {
-		batch.Queue(`DELETE FROM river_job WHERE id = ANY ($1)`, ids)
+		batch.Queue(`DELETE FROM river_job USING unnest($1::bigint[]) AS done (id) WHERE `+jobqueue.MatchJob("done.id"), ids)
 	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/riverqueue/river"
 
+	"waybill/internal/platform/position"
 	"waybill/outbox/internal/txn"
 )
 
@@ -57,8 +58,10 @@ func runSteps(ctx context.Context, steps ...func(context.Context) (int, error)) 
 // ReviveAbandoned releases running jobs whose lease has expired, sooner than River's rescuer would.
 // The lease fences off the earlier attempt if it is only stalled.
 func (r Requeuer) ReviveAbandoned(ctx context.Context) (int, error) {
+	ctx, cancel := context.WithTimeout(ctx, position.ScanTimeout)
+	defer cancel()
 	var n int
-	err := r.Txn.InTx(ctx, "revive", func(ctx context.Context, tx pgx.Tx) error {
+	err := r.Txn.ForScans().InTx(ctx, "revive", func(ctx context.Context, tx pgx.Tx) error {
 		tag, err := tx.Exec(ctx, `
 			UPDATE river_job AS j
 			SET state = 'available', scheduled_at = now()
@@ -153,7 +156,7 @@ func wake(ctx context.Context, tx pgx.Tx, change, condition string, args ...any)
 		WHERE ctid = ANY (ARRAY(
 			SELECT ctid FROM river_job
 			WHERE `+condition+`
-			ORDER BY id
+			ORDER BY id + 0 -- The primary key would be read whole.
 			LIMIT `+strconv.Itoa(batchSize)+`
 			FOR UPDATE SKIP LOCKED
 		))`, args...)

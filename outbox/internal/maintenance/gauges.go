@@ -16,10 +16,10 @@ import (
 	"waybill/internal/contract/shippable"
 	"waybill/internal/platform/bykey"
 	"waybill/internal/platform/monitor"
+	"waybill/internal/platform/position"
 	"waybill/outbox/internal/accountstate"
 	"waybill/outbox/internal/fetch"
 	"waybill/outbox/internal/labelid"
-	"waybill/outbox/internal/txn"
 )
 
 // Gauges are the metrics that are computed from the database.
@@ -72,20 +72,25 @@ func NewGauges(reg prometheus.Registerer) *Gauges {
 func (g *Gauges) Update(ctx context.Context, db *pgxpool.Pool) error {
 	var pending, doubtful, left, undocumented, voiding, voidsInDoubt, discarded int64
 	var oldest float64
-	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
+	ctx, cancel := context.WithTimeout(ctx, position.ScanTimeout)
 	defer cancel()
 	// Every unexpiring key has an unfinished intent, so a backlog is counted from the keys alone.
+	// The searches for the oldest begin at the first such key, so that only the count reads past dead rows.
+	var first time.Time
 	err := db.QueryRow(ctx, `
 		WITH doubtful AS MATERIALIZED (
 			SELECT settled_by FROM label_intents WHERE settled_by IS NOT NULL
+		), unfinished AS MATERIALIZED (
+			SELECT count(*) AS n, coalesce(min(created_at), now()) AS first FROM idempotency_keys WHERE expires_at IS NULL
 		)
 		SELECT
-			(SELECT count(*) FROM idempotency_keys WHERE expires_at IS NULL) - (SELECT count(*) FROM doubtful),
+			(SELECT first FROM unfinished),
+			(SELECT n FROM unfinished) - (SELECT count(*) FROM doubtful),
 			(SELECT count(*) FROM doubtful),
 			(SELECT count(*) FROM doubtful WHERE settled_by = 'person'),
 			coalesce(extract(epoch FROM now() - (
 				SELECT k.created_at FROM idempotency_keys AS k
-				WHERE k.expires_at IS NULL AND NOT EXISTS (
+				WHERE k.expires_at IS NULL AND k.created_at >= (SELECT first FROM unfinished) AND NOT EXISTS (
 					SELECT 1 FROM label_intents AS i
 					WHERE i.caller_id = k.caller_id AND i.idem_key = k.idem_key AND i.settled_by IS NOT NULL
 				)
@@ -106,7 +111,7 @@ func (g *Gauges) Update(ctx context.Context, db *pgxpool.Pool) error {
 				SELECT count(*) FROM labels
 				WHERE discarded IS NOT NULL AND `+bykey.VoidState+` IN ('refused', 'in_doubt') AND bought_at > now() - make_interval(secs => $1)
 			)`, fetch.RetryFor.Seconds(), labelid.UniqueFor.Seconds()).Scan(
-		&pending, &doubtful, &left, &oldest, &undocumented, &voiding, &voidsInDoubt, &discarded)
+		&first, &pending, &doubtful, &left, &oldest, &undocumented, &voiding, &voidsInDoubt, &discarded)
 	if err != nil {
 		return fmt.Errorf("counting unfinished intents: %w", err)
 	}
@@ -119,16 +124,16 @@ func (g *Gauges) Update(ctx context.Context, db *pgxpool.Pool) error {
 	g.Undocumented.Set(float64(undocumented))
 	g.Voids.Set(float64(voiding), "requested")
 	g.Voids.Set(float64(voidsInDoubt), "in_doubt")
-	return errors.Join(g.updateOldest(ctx, db), g.updateAccounts(ctx, db), g.updateWaiting(ctx, db), g.updateRemoved(ctx, db),
+	return errors.Join(g.updateOldest(ctx, db, first), g.updateAccounts(ctx, db), g.updateWaiting(ctx, db), g.updateRemoved(ctx, db),
 		g.updateReplaced(ctx, db), g.handover.update(ctx, db))
 }
 
 // updateOldest reads only the head of the backlog, where an order that is not being bought ends up.
-func (g *Gauges) updateOldest(ctx context.Context, db *pgxpool.Pool) error {
+func (g *Gauges) updateOldest(ctx context.Context, db *pgxpool.Pool, first time.Time) error {
 	rows, _ := bykey.DB{Pool: db}.Query(ctx, `
 		WITH oldest AS MATERIALIZED (
 			SELECT i.carrier, k.created_at
-			FROM (SELECT caller_id, idem_key, created_at FROM idempotency_keys WHERE expires_at IS NULL ORDER BY created_at) AS k
+			FROM (SELECT caller_id, idem_key, created_at FROM idempotency_keys WHERE expires_at IS NULL AND created_at >= $1 ORDER BY created_at) AS k
 			CROSS JOIN LATERAL (
 				SELECT carrier, settled_by FROM label_intents WHERE (caller_id, idem_key) = (k.caller_id, k.idem_key) LIMIT 1
 			) AS i
@@ -136,7 +141,7 @@ func (g *Gauges) updateOldest(ctx context.Context, db *pgxpool.Pool) error {
 			ORDER BY k.created_at LIMIT 1000
 		)
 		SELECT carrier, coalesce(extract(epoch FROM now() - min(oldest.created_at)), 0)::float8
-		FROM carrier_accounts LEFT JOIN oldest USING (carrier) GROUP BY carrier`)
+		FROM carrier_accounts LEFT JOIN oldest USING (carrier) GROUP BY carrier`, first)
 	var name string
 	var age float64
 	if _, err := pgx.ForEachRow(rows, []any{&name, &age}, func() error {

@@ -12,6 +12,7 @@ import (
 
 	"waybill/document"
 	"waybill/internal/operations/audit"
+	"waybill/internal/platform/position"
 	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
 )
@@ -26,21 +27,47 @@ const voidOpen = `l.void_state = 'requested'`
 const resolved = `(i.finished_at IS NOT NULL
 	AND NOT EXISTS (SELECT FROM labels AS l WHERE l.intent_id = i.intent_id AND ` + voidOpen + `))`
 
+var documentTables = []string{"label_documents", "label_forms"}
+
+// mayExpire is true for a label l whose documents no job needs.
+const mayExpire = `l.document_state <> 'due' AND NOT ` + voidOpen
+
+// labelIDAt returns SQL for the lowest label id of a time, in seconds since 1970. Label ids are UUIDv7, so the primary key
+// finds the oldest rows.
+func labelIDAt(seconds string) string {
+	return `rpad(lpad(to_hex(greatest(0, (` + seconds + `) * 1000)::bigint), 12, '0'), 32, '0')::uuid`
+}
+
+// expirableDocuments describes a table of documents as a queue, whose key is the time in the label's id.
+func expirableDocuments(table string) position.Index {
+	return position.Index{Table: table, Name: table + "_pkey", Head: `
+		SELECT to_timestamp(('x' || left(replace(d.label_id::text, '-', ''), 12))::bit(48)::bigint / 1000)
+		FROM ` + table + ` AS d
+		WHERE d.label_id >= ` + labelIDAt(`extract(epoch FROM $1::timestamptz)`) + `
+			AND (SELECT ` + mayExpire + ` FROM labels AS l WHERE l.label_id = d.label_id)
+		ORDER BY d.label_id LIMIT 1`}
+}
+
 // ExpireDocuments deletes a batch of documents of labels and manifests that were stored more than keep
 // ago, and returns the number of labels and manifest forms.
-func ExpireDocuments(ctx context.Context, runner txn.Runner, keep time.Duration) (n int, err error) {
+func ExpireDocuments(ctx context.Context, runner txn.Runner, positions Positions, keep time.Duration) (n int, err error) {
+	from := map[string]time.Time{}
+	for _, table := range documentTables {
+		if from[table], err = positions.documents[table].Next(ctx); err != nil {
+			return 0, err
+		}
+	}
 	err = runner.InPlainTx(ctx, func(ctx context.Context, tx pgx.Tx) error {
 		var ids []uuid.UUID
-		for _, table := range []string{"label_documents", "label_forms"} {
-			// Label ids are UUIDv7, so the primary key finds the oldest rows.
+		for _, table := range documentTables {
 			rows, _ := tx.Query(ctx, `
 				SELECT l.label_id FROM `+table+` AS d
 				JOIN labels AS l ON l.label_id = d.label_id
-				WHERE d.label_id < rpad(lpad(to_hex(greatest(0, (extract(epoch FROM now()) - $1) * 1000)::bigint), 12, '0'), 32, '0')::uuid
-					AND l.bought_at < now() - make_interval(secs => $1) AND l.document_state <> 'due' AND NOT `+voidOpen+`
+				WHERE d.label_id >= `+labelIDAt(`extract(epoch FROM $3::timestamptz)`)+` AND d.label_id < `+labelIDAt(`extract(epoch FROM now()) - $1`)+`
+					AND l.bought_at < now() - make_interval(secs => $1) AND `+mayExpire+`
 				ORDER BY d.label_id
 				LIMIT $2
-				FOR UPDATE OF d SKIP LOCKED`, keep.Seconds(), SweepBatch)
+				FOR UPDATE OF d SKIP LOCKED`, keep.Seconds(), SweepBatch, from[table])
 			if ids, err = pgx.AppendRows(ids, rows, pgx.RowTo[uuid.UUID]); err != nil {
 				return err
 			}
@@ -62,9 +89,12 @@ func ExpireDocuments(ctx context.Context, runner txn.Runner, keep time.Duration)
 	return n, err
 }
 
+// erasable is true for a resolved intent i that ended more than $1 seconds ago.
+const erasable = `(i.finished_at < now() - make_interval(secs => $1) AND ` + resolved + `)`
+
 // ExpirePersonalData erases a batch of intents that ended more than keep ago, and returns how many
-// rows it handled. A cursor visits each intent once and adds it to a queue, where an unresolved intent
-// waits until it is due. This needs no index that purchases would have to maintain.
+// rows it handled. A cursor visits each intent once. An intent that is not due by then waits in a queue.
+// This needs no index that purchases would have to maintain.
 func ExpirePersonalData(ctx context.Context, runner txn.Runner, keep time.Duration) (n int, err error) {
 	err = runner.InPlainTx(ctx, func(ctx context.Context, tx pgx.Tx) error {
 		n = 0
@@ -82,17 +112,21 @@ func ExpirePersonalData(ctx context.Context, runner txn.Runner, keep time.Durati
 		if err != nil {
 			return err
 		}
-		queued, err := tx.Exec(ctx, `
+		var visited int
+		var ids []uuid.UUID
+		err = tx.QueryRow(ctx, `
 			WITH next AS (
-				SELECT created_at, intent_id FROM label_intents
-				WHERE (created_at, intent_id) > ($1, $2) AND created_at < now() - make_interval(secs => $3)
+				SELECT created_at, intent_id, `+erasable+` IS TRUE AS due FROM label_intents AS i
+				WHERE (created_at, intent_id) > ($2, $3) AND created_at < now() - make_interval(secs => $1)
 				ORDER BY created_at, intent_id
 				LIMIT $4
 			), advanced AS (
 				UPDATE maintenance_cursors SET erased_at = last.created_at, erased_id = last.intent_id
 				FROM (SELECT * FROM next ORDER BY created_at DESC, intent_id DESC LIMIT 1) AS last
+			), queued AS (
+				INSERT INTO erasure_queue (intent_id) SELECT intent_id FROM next WHERE NOT due
 			)
-			INSERT INTO erasure_queue (intent_id) SELECT intent_id FROM next`, at, id, keep.Seconds(), SweepBatch)
+			SELECT count(*), array_agg(intent_id) FILTER (WHERE due) FROM next`, keep.Seconds(), at, id, SweepBatch).Scan(&visited, &ids)
 		if err != nil {
 			return err
 		}
@@ -101,15 +135,14 @@ func ExpirePersonalData(ctx context.Context, runner txn.Runner, keep time.Durati
 				SELECT q.intent_id FROM erasure_queue AS q
 				LEFT JOIN LATERAL (SELECT * FROM label_intents AS i WHERE i.intent_id = q.intent_id LIMIT 1) AS i ON true
 				-- An intent that is gone has been archived.
-				WHERE i.intent_id IS NULL OR i.finished_at < now() - make_interval(secs => $1) AND `+resolved+`
+				WHERE i.intent_id IS NULL OR `+erasable+`
 				LIMIT $2
 			))
-			RETURNING intent_id`, keep.Seconds(), SweepBatch)
-		ids, err := pgx.CollectRows(rows, pgx.RowTo[uuid.UUID])
-		if err != nil {
+			RETURNING intent_id`, keep.Seconds(), SweepBatch-len(ids))
+		if ids, err = pgx.AppendRows(ids, rows, pgx.RowTo[uuid.UUID]); err != nil {
 			return err
 		}
-		n = max(int(queued.RowsAffected()), len(ids))
+		n = max(visited, len(ids))
 		_, err = erase(ctx, tx, ids)
 		return err
 	})

@@ -56,7 +56,7 @@ var parkedColumn = `CASE WHEN i.finished_at IS NULL THEN (
 	END]
 	FROM dispatch_tickets AS t
 	LEFT JOIN carrier_accounts AS a USING (carrier)
-	LEFT JOIN dispatch_accounts AS d USING (carrier)
+	LEFT JOIN LATERAL (SELECT * ` + accountstate.DispatchRow("t.carrier") + `) AS d ON true
 	WHERE t.work_id = i.intent_id
 	ORDER BY t.kind -- This selects the primary key. On an empty table, the planner would read the whole queue's index.
 	LIMIT 1
@@ -71,7 +71,7 @@ var blockedColumn = `CASE
 	WHEN (SELECT k.lease_token FROM idempotency_keys AS k WHERE k.caller_id = i.caller_id AND k.idem_key = i.idem_key) = ` + RefusedToken + `
 		THEN 'worker_outdated'
 	WHEN ` + EarlierUnfinished("o.cancelled_by IS NOT NULL AND o.recovery_id IS NULL") + ` THEN 'earlier_version'
-	WHEN i.not_before > now() AND (SELECT d.down OR d.memory ? 'health' AND NOT d.memory ? 'aside' FROM dispatch_accounts AS d WHERE d.carrier = i.carrier) THEN 'carrier_down'
+	WHEN i.not_before > now() AND (SELECT down OR memory ? 'health' AND NOT memory ? 'aside' ` + accountstate.DispatchRow("i.carrier") + `) THEN 'carrier_down'
 	ELSE ''
 END`
 
@@ -79,10 +79,10 @@ END`
 // still trying to finish. A call is ignored once the order has changed its choice or an operator has settled it. Unsent
 // calls are ignored too, and so are late results, which have either another outcome or no text. The message of
 // a network error is left out, because it may name an internal host, which only operators may see.
-const failureColumn = `CASE WHEN i.finished_at IS NULL AND i.calls > 0 AND i.settled_by IS DISTINCT FROM 'person' THEN (
+var failureColumn = `CASE WHEN i.finished_at IS NULL AND i.calls > 0 AND i.settled_by IS DISTINCT FROM 'person' THEN (
 	SELECT ARRAY[CASE
 		WHEN i.state = 'in_doubt' THEN 'looking_up'
-		WHEN (SELECT d.memory @> '{"health": {"in_outage": true}}' FROM dispatch_accounts AS d WHERE d.carrier = i.carrier) THEN 'carrier_down'
+		WHEN (SELECT memory @> '{"health": {"in_outage": true}}' ` + accountstate.DispatchRow("i.carrier") + `) THEN 'carrier_down'
 		ELSE 'retrying'
 	END, c.carrier_code, CASE WHEN c.carrier_code IN ('not_sent', 'no_answer') THEN '' ELSE c.carrier_message END]
 	FROM (
@@ -130,6 +130,33 @@ func (r *WaitingRow) Explain(state machine.State, account string, hold accountst
 // maxAhead bounds the tickets that one estimate counts.
 const maxAhead = 20_000
 
+// aheadFromStart selects the tickets that may go before the ticket me.
+const aheadFromStart = `
+	SELECT class, caller_id FROM dispatch_tickets
+	WHERE carrier = me.carrier AND need IN (0, 1, 2, 3, 4) AND class = me.class AND caller_id = me.caller_id
+		AND since <= me.since AND (since, work_id) < (me.since, me.work_id)
+	UNION ALL
+	SELECT class, caller_id FROM dispatch_tickets
+	WHERE carrier = me.carrier AND need IN (0, 1, 2, 3, 4) AND class < me.class
+	UNION ALL
+	SELECT class, caller_id FROM dispatch_tickets
+	WHERE carrier = me.carrier AND need IN (0, 1, 2, 3, 4) AND class = me.class AND caller_id < me.caller_id
+	UNION ALL
+	SELECT class, caller_id FROM dispatch_tickets
+	WHERE carrier = me.carrier AND need IN (0, 1, 2, 3, 4) AND class = me.class AND caller_id > me.caller_id`
+
+// aheadInQueues selects the same tickets from the heads of the queues, which the dispatcher stores while an old snapshot is held.
+const aheadInQueues = `
+	SELECT t.* FROM jsonb_to_recordset(me.queues) AS q (need smallint, class smallint, caller_id text, since timestamptz),
+		LATERAL (SELECT CASE WHEN (q.class, q.caller_id) = (me.class, me.caller_id) THEN me.since ELSE 'infinity' END AS since) AS last,
+		LATERAL (
+			SELECT class, caller_id FROM dispatch_tickets
+			WHERE carrier = me.carrier AND need = q.need AND class = q.class AND caller_id = q.caller_id
+				AND since BETWEEN q.since AND last.since AND (since, work_id) < (last.since, me.work_id)
+			ORDER BY since LIMIT $2
+		) AS t
+	WHERE q.need <= 4 AND q.class <= me.class`
+
 // estimateWait fills in how much is ahead of a parked intent and how long that will take, unless the
 // end of its wait is unknown. Callers take turns, so another caller has at most one more ahead than the
 // intent's own. The estimate is optional: after an error it stays empty.
@@ -144,23 +171,17 @@ func (r *Reader) estimateWait(ctx context.Context, i *Intent) {
 	var pace float64
 	var held time.Duration
 	err := bykey.DB{Pool: r.db}.QueryRow(ctx, `
-		WITH me AS (SELECT * FROM dispatch_tickets WHERE work_id = $1 ORDER BY kind LIMIT 1),
+		WITH me AS (
+			SELECT t.*, d.pace_seconds, d.memory -> 'queues' AS queues
+			FROM (SELECT * FROM dispatch_tickets WHERE work_id = $1 ORDER BY kind LIMIT 1) AS t
+			LEFT JOIN LATERAL (SELECT * `+accountstate.DispatchRow("t.carrier")+`) AS d ON true
+		),
 		others AS (
 			SELECT t.class < me.class AS urgent, t.caller_id = me.caller_id AS own, count(*) AS n
 			FROM me, LATERAL (
 				(
-					SELECT class, caller_id FROM dispatch_tickets
-					WHERE carrier = me.carrier AND need IN (0, 1, 2, 3, 4) AND class = me.class AND caller_id = me.caller_id
-						AND since <= me.since AND (since, work_id) < (me.since, me.work_id)
-					UNION ALL
-					SELECT class, caller_id FROM dispatch_tickets
-					WHERE carrier = me.carrier AND need IN (0, 1, 2, 3, 4) AND class < me.class
-					UNION ALL
-					SELECT class, caller_id FROM dispatch_tickets
-					WHERE carrier = me.carrier AND need IN (0, 1, 2, 3, 4) AND class = me.class AND caller_id < me.caller_id
-					UNION ALL
-					SELECT class, caller_id FROM dispatch_tickets
-					WHERE carrier = me.carrier AND need IN (0, 1, 2, 3, 4) AND class = me.class AND caller_id > me.caller_id
+					SELECT * FROM (`+aheadFromStart+`) AS t WHERE me.queues IS NULL
+					UNION ALL `+aheadInQueues+`
 				) LIMIT $2
 			) AS t
 			GROUP BY 1, 2, t.caller_id
@@ -169,14 +190,13 @@ func (r *Reader) estimateWait(ctx context.Context, i *Intent) {
 		SELECT
 			(SELECT coalesce(sum(CASE WHEN own OR urgent THEN o.n ELSE least(o.n, mine.n + 1) END), 0) FROM others AS o, mine)::integer,
 			(SELECT coalesce(sum(n), 0) FROM others WHERE own OR urgent)::integer,
-			coalesce(d.pace_seconds, 0),
+			coalesce(me.pace_seconds, 0),
 			coalesce(CASE $3::text
 				WHEN 'throttled' THEN a.throttled_until
 				WHEN 'spend_limit' THEN (date_trunc('day', now() AT TIME ZONE a.limit_time_zone) + interval '1 day') AT TIME ZONE a.limit_time_zone
 			END - now(), '0')
 		FROM me
-		LEFT JOIN carrier_accounts AS a USING (carrier)
-		LEFT JOIN dispatch_accounts AS d USING (carrier)`, i.ID, maxAhead, i.Waiting.Reason).Scan(&ahead, &counted, &pace, &held)
+		LEFT JOIN carrier_accounts AS a USING (carrier)`, i.ID, maxAhead, i.Waiting.Reason).Scan(&ahead, &counted, &pace, &held)
 	if err == nil && counted < maxAhead {
 		i.Waiting.Ahead, i.Waiting.Estimate = ahead, max(0, held)+time.Duration(float64(ahead+1)*pace*float64(time.Second))
 	}

@@ -29,6 +29,9 @@ const (
 // Schedule starts tracking the accounts' new labels, and enqueues a job for each account that has a check
 // due. It returns a positive number while it is behind. Call it every few seconds.
 func (t *Tracker) Schedule(ctx context.Context) (behind int, err error) {
+	if len(t.accounts) > 0 {
+		err = t.checks.Advance(ctx)
+	}
 	for id, a := range t.accounts {
 		var n int
 		if failed := t.txn.InPlainTx(ctx, func(ctx context.Context, tx pgx.Tx) (err error) {
@@ -214,7 +217,7 @@ func (a Account) queuePromoteVoided(batch *pgx.Batch) {
 // enqueue inserts the account's job if it has something to do and is not parked.
 func (t *Tracker) enqueue(ctx context.Context, tx pgx.Tx, a Account) error {
 	job := jobs.TrackLabels{Carrier: a.id()}
-	due, err := a.due(ctx, tx, 1, nil, t.cfg.Now())
+	due, err := t.due(ctx, tx, a, 1, nil)
 	if err != nil || len(due) == 0 {
 		return err
 	}

@@ -104,7 +104,7 @@ func (s Settings) deliveryRequests(now time.Time) int {
 
 // due returns up to limit labels that the account's budget and backoff allow to be checked now. Prepaid
 // labels near their deadline come first, then the others by rank. It omits the busy labels.
-func (a Account) due(ctx context.Context, tx pgx.Tx, limit int, busy []uuid.UUID, now time.Time) ([]check, error) {
+func (t *Tracker) due(ctx context.Context, tx pgx.Tx, a Account, limit int, busy []uuid.UUID) ([]check, error) {
 	var c check
 	selected := append(checkColumns(&c), columns.Read("chosen.budget", &c.budget))
 	rows, _ := tx.Query(ctx, `
@@ -121,7 +121,7 @@ func (a Account) due(ctx context.Context, tx pgx.Tx, limit int, busy []uuid.UUID
 			UNION ALL
 			SELECT lt.* FROM generate_series(1, CASE WHEN $6 > 0 THEN 4 ELSE 3 END) AS r (rank), LATERAL (
 				SELECT label_id, rank, next_at FROM label_tracking
-				WHERE carrier = $1 AND rank = r.rank AND next_at <= now()
+				WHERE carrier = $1 AND rank = r.rank AND next_at BETWEEN ($8::timestamptz[])[r.rank] AND now()
 					AND NOT (rank = 2 AND refund_by BETWEEN now() AND now() + $5::interval)
 					AND label_id NOT IN (SELECT unnest($7::uuid[]))
 				ORDER BY next_at
@@ -138,7 +138,7 @@ func (a Account) due(ctx context.Context, tx pgx.Tx, limit int, busy []uuid.UUID
 		SELECT `+selected.SQL()+`
 		FROM chosen `+joinCheck+`
 		ORDER BY chosen.rank, lt.pieces_checked DESC, chosen.place, chosen.label_id`,
-		a.id(), limit, a.DailyRequests, a.routineRequests(), urgentWithin, a.deliveryRequests(now), busy)
+		a.id(), limit, a.DailyRequests, a.routineRequests(), urgentWithin, a.deliveryRequests(t.cfg.Now()), busy, rankStarts(t.checks.Positions(), a.id()))
 	return pgx.CollectRows(rows, columns.RowTo(selected, &c))
 }
 
@@ -150,7 +150,7 @@ func (t *Tracker) claim(ctx context.Context, a Account, n int, busy []uuid.UUID)
 		if _, err := tx.Exec(ctx, `SELECT FROM tracking_accounts WHERE carrier = $1 FOR NO KEY UPDATE`, a.id()); err != nil {
 			return err
 		}
-		due, err := a.due(ctx, tx, n*size, busy, t.cfg.Now())
+		due, err := t.due(ctx, tx, a, n*size, busy)
 		if requests = nil; err != nil || len(due) == 0 {
 			return err
 		}

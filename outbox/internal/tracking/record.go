@@ -134,7 +134,7 @@ func (t *Tracker) record(ctx context.Context, a Account, checks []check, fresh [
 		if err := t.voidUnused(ctx, tx, a, unused); err != nil {
 			return err
 		}
-		due, err := a.due(ctx, tx, 1, busy, t.cfg.Now())
+		due, err := t.due(ctx, tx, a, 1, busy)
 		more = len(due) > 0
 		return err
 	})

@@ -3,6 +3,8 @@ package tracking
 import (
 	"context"
 	"fmt"
+	"maps"
+	"slices"
 	"time"
 
 	"github.com/google/uuid"
@@ -10,6 +12,7 @@ import (
 	"github.com/riverqueue/river"
 
 	"waybill/carrier"
+	"waybill/internal/platform/position"
 	"waybill/internal/platform/tracing"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/jobs"
@@ -36,6 +39,7 @@ type Tracker struct {
 	windows  map[string]*window
 	yielding func() bool
 	cfg      labeljob.Config
+	checks   *position.Tracker[checkLane]
 }
 
 // NewTracker returns a Tracker for the accounts, which are keyed by id. yielding reports whether accepting is slow.
@@ -44,7 +48,10 @@ func NewTracker(runner txn.Runner, client *river.Client[pgx.Tx], accounts map[st
 	for id, a := range accounts {
 		windows[id] = newWindow(a.DailyRequests, a.Carrier.TrackingRules().BatchSize)
 	}
-	return &Tracker{txn: runner, river: client, accounts: accounts, windows: windows, yielding: yielding, cfg: cfg}
+	return &Tracker{
+		txn: runner, river: client, accounts: accounts, windows: windows, yielding: yielding, cfg: cfg,
+		checks: position.New(runner.DB, checkQueue(slices.Collect(maps.Keys(accounts))), cfg.Now),
+	}
 }
 
 // NextRetry backs off after a database error.

@@ -141,11 +141,14 @@ func (r Runner) tryTx(ctx context.Context, event string, fn Func) error {
 	if err := fault.Point(ctx, event, "before_begin"); err != nil {
 		return err
 	}
-	var notifications []notify.Notification
-	if err := r.run(context.WithValue(ctx, notificationsKey{}, &notifications), event, fn); err != nil {
+	var after afterCommit
+	if err := r.run(context.WithValue(ctx, afterCommitKey{}, &after), event, fn); err != nil {
 		return err
 	}
-	r.Notifier.Send(ctx, notifications...)
+	for _, call := range after.calls {
+		call()
+	}
+	r.Notifier.Send(ctx, after.notifications...)
 	return fault.Point(ctx, event, "after_commit")
 }
 
