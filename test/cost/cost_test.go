@@ -146,10 +146,7 @@ func (in *installation) checkWave() {
 			require.Equal(in.t, "1 0", testdb.Value[string](in.t, in.db, `SELECT relpages || ' ' || reltuples FROM pg_class WHERE relname = 'river_job'`))
 			in.log.skip(in.t)
 		}
-		order := fmt.Sprintf(`{"order_id": %d, "parcel_no": 1, "carrier": %q, "service": "ground", "weight_g": 500, "label_format": "zpl", "ship_to":
-			{"name": "Customer", "street1": "2 Low St", "city": "Reno", "state": "NV", "postal_code": "89501", "country": "US"}}`,
-			100_000+n, []string{"sim", "primary"}[n%2]) // The sample has paused primary.
-		r := in.send(http.MethodPost, in.api.URL+"/v1/labels", order, "Content-Type", "application/json", "Idempotency-Key", fmt.Sprint("wave:", n))
+		r := in.order(100_000+n, []string{"sim", "primary"}[n%2]) // The sample has paused primary.
 		require.Equal(in.t, http.StatusAccepted, r.status, r.body)
 	}
 	in.runTasks()

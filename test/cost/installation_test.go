@@ -2,6 +2,7 @@ package cost
 
 import (
 	"flag"
+	"fmt"
 	"io"
 	"net/http"
 	"net/url"
@@ -32,6 +33,7 @@ type installation struct {
 	db       *pgxpool.Pool
 	log      planLog
 	programs rig.Launcher
+	carriers string // the path of carriers.yaml
 
 	api         *daemon.Program
 	key, cookie string
@@ -69,6 +71,7 @@ func install(t *testing.T, bin string) *installation {
 	carriers := filepath.Join(dir, "sample", "carriers.generated.yaml")
 	tracked := strings.Replace(readFile(t, carriers), "kind: usps,", "kind: usps, tracking: {daily_requests: 1000, delivery: true},", 1)
 	require.NoError(t, os.WriteFile(carriers, []byte(tracked), 0o600))
+	in.carriers = carriers
 	in.programs.Env = append(in.programs.Env, "WAYBILL_CARRIERS="+carriers, "FEDEX_SECRET=simulated", "SAMPLE_SECRET=simulated",
 		"CARRIERSIM_LEDGER="+filepath.Join(dir, "sample", "ledger.jsonl"), "WAYBILL_WEBHOOK_NETWORKS=127.0.0.1/32",
 		"WAYBILL_CONSOLE=true", "WAYBILL_CONSOLE_KEY_SIGN_IN=true", "WAYBILL_LOG_LEVEL=debug",
@@ -159,4 +162,10 @@ func (in *installation) send(method, address, body string, headers ...string) re
 
 func (in *installation) get(path string) response {
 	return in.send(http.MethodGet, in.api.URL+path, "")
+}
+
+func (in *installation) order(id int, carrier string) response {
+	order := fmt.Sprintf(`{"order_id": %d, "parcel_no": 1, "carrier": %q, "service": "ground", "weight_g": 500, "label_format": "zpl", "ship_to":
+		{"name": "Customer", "street1": "2 Low St", "city": "Reno", "state": "NV", "postal_code": "89501", "country": "US"}}`, id, carrier)
+	return in.send(http.MethodPost, in.api.URL+"/v1/labels", order, "Content-Type", "application/json", "Idempotency-Key", fmt.Sprint("wave:", id))
 }
