@@ -162,4 +162,8 @@ func (r *report) addSnapshotCosts(w snapshotWindows, limit float64) {
 	compare("buffers per label", "", "after "+w.aged.last().age.String(), w.before.buffersPerLabel(), w.aged.buffersPerLabel())
 	compare("Postgres CPU per label", "ms", "at the end", w.before.postgresPerLabel(), w.end.postgresPerLabel())
 	compare("packer's added latency, p50", "ms", "at the end", w.before.addedLatency(), w.end.addedLatency())
+	r.add(
+		figure{What: "database growth per label, without a snapshot", Value: w.before.growthPerLabel(), Unit: "KB"},
+		figure{What: "database growth per label, at the end", Value: w.end.growthPerLabel(), Unit: "KB"},
+	)
 }

@@ -69,9 +69,9 @@ func (m *meter) next() error {
 		now.postgres += t
 	}
 	if err := s.db.QueryRow(ctx, `
-		SELECT pg_stat_get_db_blocks_fetched(oid), pg_stat_get_tuples_inserted('dispatch_tickets'::regclass)
+		SELECT pg_stat_get_db_blocks_fetched(oid), pg_database_size(oid), pg_stat_get_tuples_inserted('dispatch_tickets'::regclass)
 		FROM pg_database
-		WHERE datname = current_database()`).Scan(&now.buffers, &now.parked); err != nil {
+		WHERE datname = current_database()`).Scan(&now.buffers, &now.size, &now.parked); err != nil {
 		return fmt.Errorf("reading the statistics of Postgres: %w", err)
 	}
 	m.samples = append(m.samples, now)

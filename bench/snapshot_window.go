@@ -16,6 +16,7 @@ type counters struct {
 
 	postgres time.Duration // CPU time of all its processes
 	buffers  int64         // hit or read, also by autovacuum
+	size     int64         // of the database, in bytes
 	parked   int64         // rows inserted into dispatch_tickets
 }
 
@@ -44,6 +45,9 @@ func (w window) labels() float64 { return float64(w.last().downloaded - w[0].dow
 func (w window) rate() float64 { return w.labels() / w.last().at.Sub(w[0].at).Seconds() }
 
 func (w window) buffersPerLabel() float64 { return float64(w.last().buffers-w[0].buffers) / w.labels() }
+
+// growthPerLabel is the growth of the database in kilobytes.
+func (w window) growthPerLabel() float64 { return float64(w.last().size-w[0].size) / 1000 / w.labels() }
 
 func (w window) parkedPerLabel() float64 { return float64(w.last().parked-w[0].parked) / w.labels() }
 
