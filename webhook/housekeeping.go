@@ -117,10 +117,6 @@ func (s *Sender) restoreForKafka(ctx context.Context) (pgconn.CommandTag, error)
 var endedEvents = position.ByTime("webhook_deliveries", "webhook_deliveries_ended", "state <> 'due'", "ended_at")
 
 func (s *Sender) deleteOld(ctx context.Context) (pgconn.CommandTag, error) {
-	from, err := s.oldestEnded.Next(ctx)
-	if err != nil {
-		return pgconn.CommandTag{}, err
-	}
 	return s.db.Exec(ctx, `
 		DELETE FROM webhook_deliveries
 		WHERE ctid = ANY (ARRAY(
@@ -130,5 +126,5 @@ func (s *Sender) deleteOld(ctx context.Context) (pgconn.CommandTag, error) {
 			ORDER BY ended_at
 			LIMIT $2
 			FOR UPDATE SKIP LOCKED
-		))`, retention.Seconds(), sweepBatch, from)
+		))`, retention.Seconds(), sweepBatch, s.oldestEnded.Next(ctx))
 }

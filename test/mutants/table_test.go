@@ -541,7 +541,7 @@ var table = []mutant{
 	},
 	{
 		"position: no scan follows the first", "internal/platform/position/tracker.go",
-		one(`if from == nil || !t.now().Before(t.scanAt) {`, `if from == nil {`),
+		one(`due := !t.now().Before(t.scanAt)`, `due := t.scanAt.IsZero()`),
 		"./internal/worker/riverpatch", "TestFetchesKeepTheirOrderBehindDeadJobs",
 		"a retried job would never be fetched",
 	},

@@ -43,7 +43,7 @@ func (c doctorCommand) checkStatements(ctx context.Context, p *command.Process, 
 		fmt.Fprintln(r.out, "      A worker's role cannot accept, so these ran without an order and fired no row trigger. Run doctor as the tables' owner too.")
 	}
 	if role.worker {
-		check("job fetch", riverpatch.Rehearse(ctx, pool, p.Now))
+		check("job fetch", riverpatch.Rehearse(ctx, pool))
 	}
 	if !role.api {
 		return

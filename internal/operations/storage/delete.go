@@ -54,7 +54,7 @@ func (s *Stores) DeleteQueued(ctx context.Context) (n int, err error) {
 }
 
 // nextDeletion returns the position in the deletions of a store.
-func (s *Stores) nextDeletion(ctx context.Context, storeID int32) (time.Time, error) {
+func (s *Stores) nextDeletion(ctx context.Context, storeID int32) time.Time {
 	queue := position.ByTime("document_deletions", "document_deletions_due", fmt.Sprint("coalesce(store_id, 0) = ", storeID), "retry_at")
 	known, _ := s.deletions.LoadOrStore(storeID, position.NewSingle(s.DB, queue, s.Now))
 	single, _ := known.(position.Single)
@@ -79,11 +79,7 @@ func (s *Stores) take(ctx context.Context, storeID int32, from time.Time) ([]str
 func (s *Stores) locate(ctx context.Context, records []record) error {
 	ctx, cancel := context.WithTimeout(ctx, retryAfter)
 	defer cancel()
-	from, err := s.nextDeletion(ctx, 0)
-	if err != nil {
-		return err
-	}
-	keys, err := s.take(ctx, 0, from)
+	keys, err := s.take(ctx, 0, s.nextDeletion(ctx, 0))
 	if err != nil || len(keys) == 0 {
 		return err
 	}
@@ -123,10 +119,7 @@ func (s *Stores) locate(ctx context.Context, records []record) error {
 func (s *Stores) deleteFrom(ctx context.Context, r record) (int, error) {
 	ctx, cancel := context.WithTimeout(ctx, retryAfter)
 	defer cancel()
-	from, err := s.nextDeletion(ctx, r.id)
-	if err != nil {
-		return 0, err
-	}
+	from := s.nextDeletion(ctx, r.id)
 	var due bool
 	if err := s.DB.QueryRow(ctx, `SELECT EXISTS (SELECT `+dueSQL+`)`, r.id, from).Scan(&due); err != nil || !due {
 		return 0, err

@@ -66,10 +66,7 @@ func (t Table) Maintain(ctx context.Context, db *pgxpool.Pool) (behind int, _ er
 	defer cancel()
 	var expired int
 	if t.Expires {
-		from, err := t.expiry.Next(ctx)
-		if err != nil {
-			return 0, err
-		}
+		from := t.expiry.Next(ctx)
 		if err := bykey.InOrder(db).QueryRow(ctx, `
 			WITH expired AS (
 				DELETE FROM `+t.Name+` WHERE ctid = ANY (ARRAY(

@@ -207,8 +207,9 @@ func TestQueriesReadFromTheStartAfterAnError(t *testing.T) {
 	r.exec(`ALTER INDEX work_key RENAME TO gone`)
 	require.ErrorContains(t, r.tracker.Advance(t.Context()), "advancing in work")
 	require.Nil(t, r.tracker.Positions())
+	require.Nil(t, r.tracker.Next(t.Context()))
 	r.exec(`ALTER INDEX gone RENAME TO work_key`)
-	require.NotNil(t, r.step())
+	require.NotNil(t, r.tracker.Next(t.Context()))
 }
 
 func TestNoCommittedRowIsEverHidden(t *testing.T) {

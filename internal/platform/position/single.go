@@ -41,10 +41,9 @@ func NewSingle(db *pgxpool.Pool, index Index, now func() time.Time) Single {
 }
 
 // Next advances the position, and returns the key from which to read the next batch.
-func (s Single) Next(ctx context.Context) (time.Time, error) {
+func (s Single) Next(ctx context.Context) time.Time {
 	if s.tracker == nil {
-		return time.Time{}, nil
+		return time.Time{}
 	}
-	err := s.tracker.Advance(ctx)
-	return s.tracker.Positions()[struct{}{}], err
+	return s.tracker.Next(ctx)[struct{}{}]
 }

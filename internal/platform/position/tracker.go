@@ -121,11 +121,19 @@ func (t *Tracker[L]) Run(ctx context.Context, logger *zap.Logger) {
 	})
 }
 
+// Next advances the positions and returns them, for a periodic task that needs no [Tracker.Run]. It ignores an error, because
+// the task's own query still works from the start, and the trackers that do run report any cause that they share.
+func (t *Tracker[L]) Next(ctx context.Context) Positions[L] {
+	_ = t.Advance(ctx)
+	return t.Positions()
+}
+
 // Advance takes one step, or scans the queue if that is due.
 func (t *Tracker[L]) Advance(ctx context.Context) error {
 	t.advancing.Lock()
 	defer t.advancing.Unlock()
 	if err := t.advance(ctx); err != nil {
+		t.scanAt = time.Time{}
 		t.set(nil, t.DeadRows())
 		return fmt.Errorf("advancing in %s: %w", t.queue.Name, err)
 	}
@@ -133,13 +141,17 @@ func (t *Tracker[L]) Advance(ctx context.Context) error {
 }
 
 func (t *Tracker[L]) advance(ctx context.Context) error {
+	due := !t.now().Before(t.scanAt)
+	if !due && t.Positions() == nil {
+		return nil
+	}
 	earliest, settled, err := t.horizon.advance(ctx, t.db, t.queue.Tables, t.now)
 	if err != nil {
 		return err
 	}
 	settled = settled.Add(-t.queue.Slack)
 	from, rewound := t.moveBack(earliest.Add(-t.queue.Slack))
-	if from == nil || !t.now().Before(t.scanAt) {
+	if due {
 		return t.scan(ctx, from, settled)
 	}
 	next := Positions[L]{}
@@ -177,9 +189,11 @@ func (t *Tracker[L]) scan(ctx context.Context, known Positions[L], settled time.
 	if err != nil {
 		return err
 	}
-	if t.scanAt = t.now().Add(Rest(cost)); cost < Cheap {
-		next, cost = nil, 0
+	rest := Rest(cost)
+	if cost < Cheap {
+		next, cost, rest = nil, 0, checkEvery
 	}
+	t.scanAt = t.now().Add(rest)
 	t.set(next, cost)
 	return nil
 }

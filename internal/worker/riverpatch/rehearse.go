@@ -3,26 +3,20 @@ package riverpatch
 import (
 	"context"
 	"fmt"
-	"time"
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/riverqueue/river/riverdriver"
 	"github.com/riverqueue/river/riverdriver/riverpgxv5"
 
-	"waybill/internal/platform/jobqueue"
-	"waybill/internal/platform/position"
 	"waybill/internal/platform/pressure"
 )
 
 // Rehearse runs the statements with which a worker looks for jobs and fetches them. It fetches from a made-up queue,
 // in a transaction that it rolls back, so it takes no job from a worker.
-func Rehearse(ctx context.Context, pool *pgxpool.Pool, now func() time.Time) error {
+func Rehearse(ctx context.Context, pool *pgxpool.Pool) error {
 	name := "rehearsal-" + uuid.NewString()
 	if _, err := busyQueues(ctx, pool, []string{name}, nil); err != nil {
-		return err
-	}
-	if err := position.New(pool, jobqueue.Queue([]string{name}), now).Advance(ctx); err != nil {
 		return err
 	}
 	if _, err := pool.Exec(ctx, pressure.ReadSQL); err != nil {

@@ -93,7 +93,7 @@ func (d *Dispatcher) Round(ctx context.Context) (time.Duration, error) {
 		if s.faultEnded {
 			err = errors.Join(err, d.cfg.Faults.ClearEnded(ctx, a.Name))
 		}
-		if v.sales.Load() > 0 || s.Described != s.describe() {
+		if v.sales.Load() > 0 || s.Described != s.describe() || s.queuesOutdated {
 			err = errors.Join(err, d.observe(ctx, a, func(*Session, *state) {}))
 		}
 	}

@@ -29,6 +29,9 @@ type state struct {
 	// queues has the oldest ticket in each of the account's queues.
 	queues []head
 
+	// queuesOutdated is true if the stored queues remain from a snapshot that has ended.
+	queuesOutdated bool
+
 	// storedRequest is LastRequest as it was read.
 	storedRequest time.Time
 
@@ -107,7 +110,7 @@ func slotRow(account string) string { return bykey.Newest("carrier_request_slots
 
 // setQueues notes what is parked. If publish is true, the next save stores the queues for other processes.
 func (s *state) setQueues(queues []head, publish bool) {
-	s.queues, s.Queues = queues, nil
+	s.queues, s.Queues, s.queuesOutdated = queues, nil, s.Queues != nil && !publish
 	for _, need := range policy.StoredNeeds {
 		if slices.ContainsFunc(queues, func(q head) bool { return q.need == need }) {
 			s.Waiting = append(s.Waiting, need)

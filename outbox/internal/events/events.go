@@ -3,7 +3,6 @@
 package events
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -112,8 +111,7 @@ func Publish(
 
 // Requeue enqueues a job for every endpoint with due deliveries.
 func Requeue(ctx context.Context, runner txn.Runner, client *river.Client[pgx.Tx], tracker *position.Tracker[eventqueue.Lane]) error {
-	untracked := tracker.Advance(ctx) // After an error, the query below reads from the start.
-	endpoints, args := eventqueue.Endpoints(tracker.Positions())
+	endpoints, args := eventqueue.Endpoints(tracker.Next(ctx))
 	err := runner.InTx(ctx, "ring_events", func(ctx context.Context, tx pgx.Tx) error {
 		rows, err := bykey.QueryUnder(ctx, tx, bykey.Settings+bykey.NoBitmaps, `
 			SELECT e.endpoint_id
@@ -132,7 +130,7 @@ func Requeue(ctx context.Context, runner txn.Runner, client *river.Client[pgx.Tx
 		}
 		return jobs.Insert(ctx, tx, client, sends)
 	})
-	if err := cmp.Or(err, untracked); err != nil {
+	if err != nil {
 		return fmt.Errorf("requeueing events: %w", err)
 	}
 	return nil

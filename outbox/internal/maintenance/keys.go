@@ -36,12 +36,9 @@ func NewPositions(db *pgxpool.Pool, now func() time.Time) Positions {
 
 // SweepKeys deletes one batch of expired idempotency keys and returns its size.
 func SweepKeys(ctx context.Context, runner txn.Runner, positions Positions) (int, error) {
-	from, err := positions.keys.Next(ctx)
-	if err != nil {
-		return 0, err
-	}
+	from := positions.keys.Next(ctx)
 	var n int
-	err = runner.InTx(ctx, "sweep", func(ctx context.Context, tx pgx.Tx) error {
+	err := runner.InTx(ctx, "sweep", func(ctx context.Context, tx pgx.Tx) error {
 		// Deleting by ctid alone keeps the plan linear, even if it was cached when the table was empty.
 		tag, err := tx.Exec(ctx, `
 			DELETE FROM idempotency_keys

@@ -53,9 +53,7 @@ func expirableDocuments(table string) position.Index {
 func ExpireDocuments(ctx context.Context, runner txn.Runner, positions Positions, keep time.Duration) (n int, err error) {
 	from := map[string]time.Time{}
 	for _, table := range documentTables {
-		if from[table], err = positions.documents[table].Next(ctx); err != nil {
-			return 0, err
-		}
+		from[table] = positions.documents[table].Next(ctx)
 	}
 	err = runner.InPlainTx(ctx, func(ctx context.Context, tx pgx.Tx) error {
 		var ids []uuid.UUID

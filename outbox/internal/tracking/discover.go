@@ -30,7 +30,7 @@ const (
 // due. It returns a positive number while it is behind. Call it every few seconds.
 func (t *Tracker) Schedule(ctx context.Context) (behind int, err error) {
 	if len(t.accounts) > 0 {
-		err = t.checks.Advance(ctx)
+		t.checks.Next(ctx)
 	}
 	for id, a := range t.accounts {
 		var n int
