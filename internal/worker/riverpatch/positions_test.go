@@ -26,7 +26,7 @@ func TestFetchesKeepTheirOrderBehindDeadJobs(t *testing.T) {
 			SELECT 'available', '{}', $1, 100, 'labels', $2, $3::timestamptz + random() * interval '1 second' FROM generate_series(1, $4)`,
 			kind, priority, at, n)
 	}
-	ago := func(minutes time.Duration) time.Time { return time.Now().Add(-minutes * time.Minute) }
+	ago := func(minutes int) time.Time { return time.Now().Add(-time.Duration(minutes) * time.Minute) }
 	add("finished", 1, ago(60), dead)
 	add("finished", 2, ago(60), dead)
 	add("finished", 2, jobqueue.Front(ago(60)), dead)
