@@ -31,7 +31,7 @@ const (
 	MaxRest = 45 * time.Second
 
 	// ScanTimeout bounds a query that reads past the dead rows of several hours.
-	ScanTimeout = 30 * time.Second
+	ScanTimeout = 15 * time.Second
 )
 
 // Rest returns the pause between two scans that read the given number of rows.

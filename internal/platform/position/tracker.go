@@ -207,7 +207,7 @@ func (t *Tracker[L]) set(positions Positions[L], cost int) {
 // readHeads stores each lane's new position in next. It returns the dead rows and index pages that it has read. A count,
 // unlike a duration, does not mistake a busy server for an old snapshot.
 func (t *Tracker[L]) readHeads(ctx context.Context, from, next Positions[L], settled time.Time) (cost int, err error) {
-	ctx, cancel := context.WithTimeout(ctx, ScanTimeout)
+	ctx, cancel := context.WithTimeout(ctx, 2*ScanTimeout) // A scan may first wait for another.
 	defer cancel()
 	var before, after int
 	count := func(batch *pgx.Batch, n *int) {
