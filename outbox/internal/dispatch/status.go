@@ -27,6 +27,9 @@ type statusLog struct {
 
 	mu       sync.Mutex
 	failures failureRun
+
+	// soldFrom is when the latest call that sold a label was sent.
+	soldFrom time.Time
 }
 
 // failureRun describes this process's failed purchases since its last sale. It omits the carrier's message, which may
@@ -49,6 +52,11 @@ func (l *statusLog) observe(r Report, v policy.Verdict, now time.Time) {
 	switch f := &l.failures; {
 	case v == policy.Sold:
 		*f = failureRun{code: f.code, transportError: f.transportError} // The account may count as down for another round.
+		if r.SentAt.After(l.soldFrom) {
+			l.soldFrom = r.SentAt
+		}
+	case v >= policy.Failed && !r.SentAt.IsZero() && r.SentAt.Before(l.soldFrom):
+		// A later call has sold a label. Such slow failures are all that a stopping worker has left.
 	case v >= policy.Failed || r.Result.AccountFault != "":
 		if f.first.IsZero() {
 			f.first = now
@@ -72,6 +80,8 @@ func (l *statusLog) report(s *state, now time.Time) {
 		reason = policy.CarrierDown
 	}
 	switch {
+	case reason == policy.Paused: // No failure has caused it.
+		l.log.Report(errors.New(string(reason)), zap.String("reason", string(reason)))
 	case reason != "":
 		causes := slices.DeleteFunc([]string{string(reason), f.code, f.transportError}, func(cause string) bool { return cause == "" })
 		l.log.Report(errors.New(strings.Join(causes, ": ")), zap.String("reason", string(reason)))

@@ -68,3 +68,34 @@ func TestStatusLogReportsChanges(t *testing.T) {
 		})
 	}
 }
+
+func TestStatusLogNamesOnlyTheCause(t *testing.T) {
+	t.Parallel()
+	began := time.Now()
+	for name, tt := range map[string]struct {
+		hungFrom time.Time
+		paused   bool
+		want     []string
+	}{
+		"CallsFromBeforeASaleTimeOut": {hungFrom: began.Add(-time.Second)},
+		"LaterCallsTimeOut":           {hungFrom: began.Add(time.Second), want: []string{"carrier_down: no_answer"}},
+		"PauseAfterATimeout":          {hungFrom: began.Add(time.Second), paused: true, want: []string{"paused"}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			core, logs := observer.New(zap.WarnLevel)
+			log, s := newStatusLog(zap.New(core), "ups"), &state{now: began.Add(time.Minute)}
+			log.observe(Report{SentAt: began}, policy.Sold, began)
+			for _, after := range []time.Duration{50 * time.Second, time.Minute} {
+				log.observe(Report{SentAt: tt.hungFrom, Result: carrier.Result{Code: "no_answer"}}, policy.Lost, began.Add(after))
+			}
+			s.Paused = tt.paused
+			log.report(s, s.now)
+			var got []string
+			for _, line := range logs.All() {
+				got = append(got, fmt.Sprint(line.ContextMap()["error"]))
+			}
+			require.Equal(t, tt.want, got)
+		})
+	}
+}
