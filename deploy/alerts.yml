@@ -467,7 +467,7 @@ groups:
         labels: {severity: ticket}
         annotations:
           runbook_url: docs/operators/runbook.md#database-settings
-          summary: "A long transaction or a standby keeps vacuum from cleaning the job queue. Run waybill doctor, which names it."
+          summary: "A long transaction or a standby keeps vacuum from freeing disk space. Run waybill doctor, which names it."
       - alert: IndexInvalid
         expr: max(waybill_db_invalid_indexes) > 0
         for: 1h
