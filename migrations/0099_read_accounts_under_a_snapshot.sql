@@ -8,6 +8,18 @@ ALTER TABLE spend_reservations ALTER COLUMN reserved_at SET DEFAULT clock_timest
 CREATE INDEX spend_reservations_reserved ON spend_reservations (carrier, in_doubt, reserved_at);
 DROP INDEX spend_reservations_carrier;
 
+-- Both times must be taken under the account's lock. When 0.7.0 reuses a row, it keeps a permit's time, and gives a reservation
+-- the start of its transaction.
+CREATE FUNCTION date_reused_row() RETURNS trigger LANGUAGE plpgsql AS $$
+BEGIN
+    RETURN jsonb_populate_record(NEW, jsonb_build_object(TG_ARGV[0], clock_timestamp()));
+END
+$$;
+CREATE TRIGGER dispatch_permits_moved BEFORE UPDATE OF carrier ON dispatch_permits
+    FOR EACH ROW WHEN (NEW.carrier <> OLD.carrier AND NEW.granted_at = OLD.granted_at) EXECUTE FUNCTION date_reused_row('granted_at');
+CREATE TRIGGER spend_reservations_renewed BEFORE UPDATE OF reserved_at ON spend_reservations
+    FOR EACH ROW WHEN (NEW.reserved_at = now()) EXECUTE FUNCTION date_reused_row('reserved_at');
+
 -- A subtotal of purchase_stats: the account's spend from subtotal_from to subtotal_until, in minor units.
 ALTER TABLE carrier_accounts ADD COLUMN subtotal_from timestamptz, ADD COLUMN subtotal_until timestamptz, ADD COLUMN subtotal_cents bigint;
 

@@ -2232,6 +2232,9 @@ CREATE TRIGGER carrier_calls_cancellation AFTER INSERT ON public.carrier_calls F
 -- outbox/internal/maintenance: Enforces that no carrier's text enters the timeline of an erased order.
 CREATE TRIGGER carrier_calls_drop_text BEFORE INSERT ON public.carrier_calls FOR EACH ROW WHEN (((new.carrier_message <> ''::text) AND (new.actor IS NULL))) EXECUTE FUNCTION public.drop_text_of_erased('carrier_message');
 
+-- outbox/internal/dispatch: Covers for release 0.7 during an upgrade, by dating a permit that moves to another account.
+CREATE TRIGGER dispatch_permits_moved BEFORE UPDATE OF carrier ON public.dispatch_permits FOR EACH ROW WHEN (((new.carrier <> old.carrier) AND (new.granted_at = old.granted_at))) EXECUTE FUNCTION public.date_reused_row('granted_at');
+
 -- outbox/internal/txn: Enforces that a worker older than the previous release gets no lease.
 CREATE TRIGGER idempotency_keys_gate BEFORE UPDATE OF lease_token ON public.idempotency_keys FOR EACH ROW WHEN (((new.lease_token IS NOT NULL) AND (new.lease_token IS DISTINCT FROM old.lease_token) AND (COALESCE((NULLIF(current_setting('waybill.worker_schema'::text, true), ''::text))::integer, 0) < 88))) EXECUTE FUNCTION public.refuse_outdated_worker();
 
@@ -2339,6 +2342,9 @@ CREATE TRIGGER number_month_close BEFORE INSERT ON public.month_closes FOR EACH 
 
 -- internal/operations/storage: Covers for release 0.2 during an upgrade, by moving its deletions to document_deletions.
 CREATE TRIGGER redirect BEFORE INSERT ON public.object_deletions FOR EACH ROW EXECUTE FUNCTION public.redirect_object_deletion();
+
+-- outbox/internal/dispatch: Covers for release 0.7 during an upgrade, by dating a renewed reservation under the account's lock.
+CREATE TRIGGER spend_reservations_renewed BEFORE UPDATE OF reserved_at ON public.spend_reservations FOR EACH ROW WHEN ((new.reserved_at = now())) EXECUTE FUNCTION public.date_reused_row('reserved_at');
 
 ALTER TABLE ONLY public.allocations
     ADD CONSTRAINT allocations_reverses_fkey FOREIGN KEY (reverses) REFERENCES public.allocations(allocation_id);
@@ -2524,6 +2530,16 @@ BEGIN
     UPDATE order_search SET stale = true, identifiers = '', personal = '', personal_words = '', trigrams = '{}'
     WHERE intent_id = intent AND created_at = (SELECT created_at FROM label_intents WHERE intent_id = intent);
 END $function$;
+
+-- outbox/internal/dispatch: Sets the column that its argument names to the current time.
+CREATE OR REPLACE FUNCTION public.date_reused_row()
+ RETURNS trigger
+ LANGUAGE plpgsql
+AS $function$
+BEGIN
+    RETURN jsonb_populate_record(NEW, jsonb_build_object(TG_ARGV[0], clock_timestamp()));
+END
+$function$;
 
 -- outbox/internal/query: Gives a rejected or failed order an empty end_reason.
 CREATE OR REPLACE FUNCTION public.default_end_reason()

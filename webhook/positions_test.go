@@ -82,3 +82,25 @@ func TestKafkaKeepsTheOrderOfAnEventThatCommitsLate(t *testing.T) {
 	w.publish(p)
 	w.requireOnceInOrder(2)
 }
+
+func TestKafkaKeepsTheOrderAfterTheClockIsSetBack(t *testing.T) {
+	t.Parallel()
+	w := newTopicWorld(t, kafkarig.New(t))
+	w.buy()
+	p := w.publisher()
+	w.publish(p)
+	w.deliverUnderSnapshot(w.id)
+	var skipped time.Duration
+	p.tracker = position.New(w.db, eventqueue.Queue, func() time.Time { return time.Now().Add(skipped) })
+	require.NoError(t, p.tracker.Advance(t.Context()))
+
+	// A minute passes while the database's clock is set back by as much. The first event was written halfway through.
+	const add = `
+		INSERT INTO webhook_deliveries (endpoint_id, event_id, type, intent_id, due_since)
+		SELECT $1, gen_random_uuid(), $2, intent_id, now() - $3::interval FROM label_intents`
+	w.exec(add, w.id, "e1", 30*time.Second)
+	w.exec(add, w.id, "e2", time.Duration(0))
+	skipped = time.Minute
+	w.publish(p)
+	w.requireOnceInOrder(2)
+}

@@ -2,7 +2,9 @@ package webhook
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"time"
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
@@ -52,12 +54,18 @@ func (s *Sender) takeInOrder(ctx context.Context, id uuid.UUID, most int) (due [
 	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
 	defer cancel()
 	err = pgx.BeginFunc(ctx, s.db, func(tx pgx.Tx) error {
-		locked, err := tx.Exec(ctx, `
-			SELECT FROM webhook_endpoints WHERE endpoint_id = $1 AND disabled_at IS NULL FOR NO KEY UPDATE SKIP LOCKED`, id)
-		if err != nil || locked.RowsAffected() == 0 {
+		positions := s.tracker.Current()
+		var now time.Time
+		err := tx.QueryRow(ctx, `
+			SELECT clock_timestamp() FROM webhook_endpoints
+			WHERE endpoint_id = $1 AND disabled_at IS NULL FOR NO KEY UPDATE SKIP LOCKED`, id).Scan(&now)
+		if errors.Is(err, pgx.ErrNoRows) {
+			return nil
+		} else if err != nil {
 			return err
 		}
-		fresh, retries := eventqueue.Starts(s.tracker.Positions(), id)
+		from, _ := positions.Corrected(now)
+		fresh, retries := eventqueue.Starts(from, id)
 		rows, _ := bykey.QueryUnder(ctx, tx, oneByOne, `
 			WITH fresh AS MATERIALIZED (
 				SELECT endpoint_id, event_id, next_at, due_since

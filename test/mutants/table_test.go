@@ -546,6 +546,12 @@ var table = []mutant{
 		"a retried job would never be fetched",
 	},
 	{
+		"position: a limit ignores a step of the clock", "outbox/internal/dispatch/session.go",
+		one(`d.queueLoad(batch, accounts, corrected, s.accounts)`, `_ = corrected`),
+		"./outbox", "TestSpendLimitIsExactAfterTheClockIsSetBack",
+		"an account would spend more than its limit",
+	},
+	{
 		"position: parking an old order does not move it back", "outbox/internal/dispatch/session.go",
 		one(`s.d.rewind(t)`, `_ = t`),
 		"./outbox", "TestOrderOfServiceUnderASnapshot",

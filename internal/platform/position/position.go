@@ -12,7 +12,8 @@
 //   - Between two scans, frequent steps move each position up to the lane's oldest row.
 //
 // A position never passes the time at which an open transaction began to write the queue. A row whose key is the time of its
-// insert is therefore never skipped, however late it commits, and a step of the database's clock moves the positions back.
+// insert is therefore never skipped, however late it commits. If the database's clock is set back, the next step moves the
+// positions back too. A query that cannot wait for that step uses [Dated.Corrected].
 // A row that appears with an older key, such as a retry, is found by the next scan, or sooner after [Tracker.Rewind].
 //
 // Positions are kept in the process and only save time. After any error, queries read from the start again.
@@ -40,6 +41,26 @@ func Rest(rows int) time.Duration { return min(time.Duration(rows)*restPerRow, M
 // Positions holds the key from which to read each lane. A lane without an entry has the zero time, which is its start.
 // The map is nil while reading from the start is cheap. It must not be modified.
 type Positions[L comparable] map[L]time.Time
+
+// Dated holds positions together with their age, from which a step of the database's clock can be detected.
+type Dated[L comparable] struct {
+	Positions Positions[L]
+
+	checkedAt time.Time
+	now       func() time.Time
+}
+
+// Corrected returns positions that hide no row written up to databaseTime, which the caller has just read. It reports
+// whether any had to move. That happens if the clock has been set back, or if the database took long to respond.
+func (d Dated[L]) Corrected(databaseTime time.Time) (corrected Positions[L], moved bool) {
+	earliest := databaseTime.Add(-d.now().Sub(d.checkedAt))
+	for _, key := range d.Positions {
+		if key.After(earliest) {
+			return d.Positions.lowered(earliest), true
+		}
+	}
+	return d.Positions, false
+}
 
 // lowered returns a copy in which no position is later than limit.
 func (p Positions[L]) lowered(limit time.Time) Positions[L] {

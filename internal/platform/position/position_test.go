@@ -176,6 +176,24 @@ func TestPositionsFollowTheClockBack(t *testing.T) {
 	require.Equal(t, 1, r.scans)
 }
 
+func TestPositionsAreCorrectedBeforeTheNextStep(t *testing.T) {
+	t.Parallel()
+	r, now := newRig(t, Cheap), time.Now()
+	r.tracker.now = func() time.Time { return now }
+	r.scan()
+	current, databaseTime := r.tracker.Current(), r.tracker.horizon.databaseTime
+	now = now.Add(10 * time.Second)
+
+	same, moved := current.Corrected(databaseTime.Add(10 * time.Second))
+	require.False(t, moved, "both clocks have kept pace")
+	require.Equal(t, current.Positions, same)
+
+	// The clock was set back by a second, and has long since passed the positions again.
+	corrected, moved := current.Corrected(databaseTime.Add(9 * time.Second))
+	require.True(t, moved)
+	require.Equal(t, databaseTime.Add(-time.Second), corrected["a"])
+}
+
 func TestRewind(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, 2*costlyRewind)

@@ -66,6 +66,9 @@ type Tracker[L comparable] struct {
 	positions Positions[L]
 	cost      int
 
+	// checkedAt is the process's time of the latest reading of the database's clock that the positions allow for.
+	checkedAt time.Time
+
 	// rewinds are the keys that Rewind was given since the latest step began. They apply from rewindAt.
 	rewinds  Positions[L]
 	rewindAt time.Time
@@ -77,13 +80,17 @@ func New[L comparable](db *pgxpool.Pool, queue Queue[L], now func() time.Time) *
 }
 
 // Positions returns the current positions. It never waits for the database.
-func (t *Tracker[L]) Positions() Positions[L] {
+func (t *Tracker[L]) Positions() Positions[L] { return t.Current().Positions }
+
+// Current returns the current positions for a query that must not miss a row, even just after a step of the database's clock.
+func (t *Tracker[L]) Current() Dated[L] {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.now().Before(t.rewindAt) {
-		return t.positions
+	current := Dated[L]{Positions: t.positions, checkedAt: t.checkedAt, now: t.now}
+	if !t.now().Before(t.rewindAt) {
+		current.Positions = t.positions.rewound(t.rewinds)
 	}
-	return t.positions.rewound(t.rewinds)
+	return current
 }
 
 // DeadRows returns the dead rows and index pages that the latest scan has read, or 0 if they were few.
@@ -171,7 +178,7 @@ func (t *Tracker[L]) advance(ctx context.Context) error {
 func (t *Tracker[L]) moveBack(earliest time.Time) (from Positions[L], rewound bool) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.positions = t.positions.lowered(earliest)
+	t.positions, t.checkedAt = t.positions.lowered(earliest), t.horizon.readAt
 	if rewound = len(t.rewinds) > 0 && !t.now().Before(t.rewindAt); rewound {
 		t.positions, t.rewinds = t.positions.rewound(t.rewinds), Positions[L]{}
 	}

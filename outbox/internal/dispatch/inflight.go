@@ -15,7 +15,6 @@ import (
 
 // flightLane holds an account's permits by granted_at, or its reservations that are not in doubt by reserved_at. Both times
 // are taken under the account's lock, so a position does not hide a new row from the limits on concurrency and spend.
-// If the database's clock is set back, new rows are hidden until the tracker's next step.
 type flightLane struct {
 	account      string
 	reservations bool

@@ -129,7 +129,7 @@ func (d *Dispatcher) survey(ctx context.Context, accounts []Account) (survey, er
 					return row.Scan(&workers)
 				})
 		}
-		d.queueLoad(batch, accounts, sv.accounts)
+		d.queueLoad(batch, accounts, d.flights.Positions(), sv.accounts)
 		parked := d.tickets.Positions()
 		queueReadRoutes(batch, parked, func(l lane, accounts []string, since *time.Time) {
 			if since != nil {

@@ -53,9 +53,21 @@ func (d *Dispatcher) Begin(ctx context.Context, tx pgx.Tx, accounts []Account, w
 		SELECT (SELECT true `+accountstate.DispatchRow("name")+` FOR NO KEY UPDATE), (SELECT true `+slotRow("name")+` FOR UPDATE)
 		FROM unnest($1::text[]) AS name`, names)
 	s.queueReadPermits(batch, work)
-	d.queueLoad(batch, accounts, s.accounts)
+	flights := d.flights.Current()
+	d.queueLoad(batch, accounts, flights.Positions, s.accounts)
 	if err := tx.SendBatch(ctx, batch).Close(); err != nil {
 		return nil, fmt.Errorf("locking %d carrier accounts: %w", len(accounts), err)
+	}
+	if len(accounts) == 0 {
+		return s, nil
+	}
+	// The limits must count every call, including those that began after the database's clock was set back.
+	if corrected, moved := flights.Corrected(s.accounts[names[0]].now); moved {
+		batch = &pgx.Batch{}
+		d.queueLoad(batch, accounts, corrected, s.accounts)
+		if err := tx.SendBatch(ctx, batch).Close(); err != nil {
+			return nil, fmt.Errorf("reading %d carrier accounts again: %w", len(accounts), err)
+		}
 	}
 	return s, nil
 }

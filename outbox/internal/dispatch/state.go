@@ -49,7 +49,7 @@ func (s *state) clock(local time.Time) time.Time { return s.now.Add(local.Sub(s.
 func (s *state) local(t time.Time) time.Time { return s.readAt.Add(t.Sub(s.now)) }
 
 // queueLoad reads the accounts into states.
-func (d *Dispatcher) queueLoad(batch *pgx.Batch, accounts []Account, states map[string]*state) {
+func (d *Dispatcher) queueLoad(batch *pgx.Batch, accounts []Account, flights flightPositions, states map[string]*state) {
 	names := namesOf(accounts)
 	for _, name := range names {
 		d.view(name)
@@ -61,7 +61,7 @@ func (d *Dispatcher) queueLoad(batch *pgx.Batch, accounts []Account, states map[
 			queues[l.account] = append(queues[l.account], head{l, *since})
 		}
 	})
-	ranges := flightRanges(names, d.flights.Positions())
+	ranges := flightRanges(names, flights)
 	var n int
 	var s state
 	var memory storedMemory
@@ -199,7 +199,7 @@ func (d *Dispatcher) cached(ctx context.Context, a Account) (*state, error) {
 	defer v.mu.Unlock()
 	if age := d.cfg.Now().Sub(v.loadedAt); age < 0 || age >= d.cfg.Refresh {
 		states := map[string]*state{}
-		v.err = d.read(context.WithoutCancel(ctx), func(batch *pgx.Batch) { d.queueLoad(batch, []Account{a}, states) })
+		v.err = d.read(context.WithoutCancel(ctx), func(batch *pgx.Batch) { d.queueLoad(batch, []Account{a}, d.flights.Positions(), states) })
 		if v.loadedAt = d.cfg.Now(); v.err == nil {
 			v.latest.Store(states[a.Name])
 		}
