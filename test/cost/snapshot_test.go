@@ -52,8 +52,12 @@ func TestNoFrequentStatementReadsDeadRows(t *testing.T) {
 }
 
 // analyseAsEmpty leaves the statistics of queues that had no live row at that moment. The planner then gives a scan of any of
-// their indexes the cost of one page.
-const analyseAsEmpty = `ANALYZE;
+// their indexes the cost of one page. The tickets keep the column statistics of an earlier moment, when a few were parked.
+const analyseAsEmpty = `
+	INSERT INTO dispatch_tickets (kind, work_id, carrier, need, class, caller_id, since, idem_key, price_class, quote_cents, retries)
+	SELECT 'buy_label', id, 'sim', 1, 2, 'fulfilment', at, n, '', 0, 0 FROM past WHERE n <= 100;
+	ANALYZE;
+	DELETE FROM dispatch_tickets WHERE xmin = pg_current_xact_id()::xid;
 	UPDATE pg_class SET reltuples = 0 WHERE relname ~ '^(river_job|dispatch_tickets|dispatch_permits|spend_reservations|stale_marks)'`
 
 // checkWaste runs a worker through a wave and several rounds of its periodic tasks.

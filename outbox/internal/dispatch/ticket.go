@@ -122,6 +122,10 @@ type reach struct {
 
 var trialReach = reach{all: policy.TrialCandidates, bulk: policy.TrialCandidates, bothEnds: true}
 
+// ticketKind is for a condition on a ticket's kind that no index can serve. If the table was analysed while empty,
+// Postgres would otherwise read the whole primary key, of which kind is the second column.
+const ticketKind = `kind || ''`
+
 // heads returns the next tickets of each queue. It reads one index entry per ticket returned, however many are parked.
 func heads(ctx context.Context, tx pgx.Tx, queues []head, reachOf func(policy.Need) reach) ([]ticketRow, error) {
 	reaches := map[policy.Need]reach{}
@@ -136,7 +140,7 @@ func heads(ctx context.Context, tx pgx.Tx, queues []head, reachOf func(policy.Ne
 			}
 			return reaches[q.need].bulk
 		}))...)
-	const queue = `SELECT * FROM dispatch_tickets WHERE ` + inQueue + ` AND kind = ANY ($1)`
+	const queue = `SELECT * FROM dispatch_tickets WHERE ` + inQueue + ` AND ` + ticketKind + ` = ANY ($1)`
 	var t ticketRow
 	selected := append(ticketColumns(&t),
 		columns.Read("t.kind = $2 AND coalesce((SELECT finished_at IS NOT NULL FROM label_intents WHERE intent_id = t.work_id), true)", &t.obsolete))
@@ -166,7 +170,7 @@ func (s *Session) wake(ctx context.Context, tx pgx.Tx, limit int, selection stri
 	// A plain subquery may run once per ticket, and take further rows each time.
 	rows, _ := tx.Query(ctx, `
 		WITH due AS MATERIALIZED (
-			SELECT work_id, kind FROM dispatch_tickets WHERE kind = ANY ($2) AND `+selection+` LIMIT $1 FOR UPDATE SKIP LOCKED
+			SELECT work_id, kind FROM dispatch_tickets WHERE `+ticketKind+` = ANY ($2) AND `+selection+` LIMIT $1 FOR UPDATE SKIP LOCKED
 		)
 		DELETE FROM dispatch_tickets AS t USING due
 		WHERE `+bykey.Match("t.work_id", "due.work_id")+` AND t.kind = due.kind
