@@ -85,7 +85,7 @@ const maxRejections = 10_000
 func (f *File) Read(ctx context.Context, o Options, emit func(sheet int, l invoice.Line) error) (Reading, error) {
 	r := &reader{Reading: Reading{Name: f.Name, SHA256: f.SHA256, Refused: f.refused, Layout: o.layout}, options: o, emit: emit}
 	if f.refused != nil {
-		return r.Reading, nil //nolint:nilerr // The refusal is part of the result.
+		return r.Reading, f.local.check() // The refusal is part of the result.
 	}
 	if o.layout != nil && !o.layout.Chosen {
 		r.Notes = append(r.Notes, "read with the column map that was saved for its headings")
@@ -96,7 +96,7 @@ func (f *File) Read(ctx context.Context, o Options, emit func(sheet int, l invoi
 	} else {
 		err = r.readTable(&sheet.Table{SectionReader: f.data})
 	}
-	if err = cmp.Or(ctx.Err(), err); errors.As(err, &r.Refused) {
+	if err = cmp.Or(ctx.Err(), f.local.check(), err); errors.As(err, &r.Refused) {
 		err = nil
 	}
 	return r.Reading, err

@@ -43,6 +43,9 @@ func (o Options) For(ctx context.Context, f *File) (Options, error) {
 		headings = found
 		return nil
 	})
+	if _, transient := errors.AsType[transientError](err); transient {
+		return o, err
+	}
 	if _, faulty := errors.AsType[*invoice.FileError](err); faulty || headings == nil {
 		return o, ctx.Err() // Reading the file reports its fault.
 	}

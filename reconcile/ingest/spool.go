@@ -4,58 +4,75 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io"
 	"io/fs"
+	"math"
 	"os"
+	"syscall"
 
+	"waybill/reconcile/internal/bulk"
 	"waybill/reconcile/invoice"
 )
 
-// budget counts the bytes written to temporary files, up to [MaxBytes].
-type budget struct{ used int64 }
-
-func tooLarge() error {
-	return invoice.Unreadable("the file, or what it unpacks to, is larger than the limit of %d MiB: split it", MaxBytes>>20)
+// budget counts the bytes written to temporary files, up to [MaxBytes] unless it is unlimited.
+type budget struct {
+	used      int64
+	unlimited bool
 }
+
+// anySize is the remedy for an input that exceeds [MaxBytes].
+const anySize = "give it to `reconcile nightly` as uncompressed CSV, which may have any size"
+
+// transientError is a fault that a later attempt may not meet. It is not an [invoice.FileError] until [Unpack] returns
+// it, because that would be stored as the reading of the file's content, together with the lines before it.
+type transientError string
+
+func (e transientError) Error() string { return string(e) }
 
 // spool copies r to a temporary file and passes it to use. The file is unlinked at once, so that a
 // killed process leaves no invoice data behind.
 func (b *budget) spool(ctx context.Context, r io.Reader, use func(*io.SectionReader) error) error {
-	var declared int64
+	room := MaxBytes - b.used
+	if b.unlimited {
+		room = math.MaxInt64 - 1
+	}
+	tooLarge := invoice.Unreadable("the file, or what it unpacks to, is larger than the limit of %d MiB: %s", MaxBytes>>20, anySize)
 	if file, ok := r.(fs.File); ok {
-		if info, err := file.Stat(); err == nil {
-			declared = info.Size()
+		if info, err := file.Stat(); err == nil && info.Size() > room {
+			return tooLarge
 		}
 	}
-	if declared > MaxBytes {
-		return tooLarge()
-	}
 	file, err := os.CreateTemp("", "waybill-invoice-")
-	if local, ok := r.(*os.File); err != nil && ok {
-		// A read-only container has no temporary folder.
-		return use(io.NewSectionReader(cancellable{local, ctx.Err}, 0, declared))
-	}
 	if err != nil {
-		return err
+		return explainFullDisk(err, 0)
 	}
 	defer func() { _ = file.Close() }()
 	if err := os.Remove(file.Name()); err != nil {
 		return err
 	}
-	size, err := io.CopyBuffer(struct{ io.Writer }{file}, io.LimitReader(input{r, ctx.Err}, MaxBytes-b.used+1), make([]byte, 256<<10))
-	if b.used += size; b.used > MaxBytes {
-		return tooLarge()
+	size, err := io.CopyBuffer(struct{ io.Writer }{file}, io.LimitReader(input{ctx, r}, room+1), make([]byte, 256<<10))
+	if b.used += size; size > room {
+		return tooLarge
 	}
 	if err != nil {
+		return explainFullDisk(err, size)
+	}
+	return use(io.NewSectionReader(cancellable{ctx, file}, 0, size))
+}
+
+func explainFullDisk(err error, written int64) error {
+	if !errors.Is(err, syscall.ENOSPC) && !errors.Is(err, syscall.EDQUOT) {
 		return err
 	}
-	return use(io.NewSectionReader(cancellable{file, ctx.Err}, 0, size))
+	return transientError(fmt.Sprintf("the temporary folder %s was full after %d MiB of the file: free some space, or set TMPDIR to a larger folder",
+		os.TempDir(), written>>20))
 }
 
 // input reports read errors as faults of the file, and stops when cancelled.
 type input struct {
-	r         io.Reader
-	cancelled func() error
+	ctx context.Context //nolint:containedctx // Read takes no context.
+	r   io.Reader
 }
 
 func (i input) Read(p []byte) (int, error) {
@@ -63,17 +80,19 @@ func (i input) Read(p []byte) (int, error) {
 	if err != nil && !errors.Is(err, io.EOF) {
 		err = Fault(err)
 	}
-	return n, cmp.Or(i.cancelled(), err)
+	bulk.Report(i.ctx, n)
+	return n, cmp.Or(i.ctx.Err(), err)
 }
 
 type cancellable struct {
-	r         io.ReaderAt
-	cancelled func() error
+	ctx context.Context //nolint:containedctx // ReadAt takes no context.
+	r   io.ReaderAt
 }
 
 func (c cancellable) ReadAt(p []byte, offset int64) (int, error) {
 	n, err := c.r.ReadAt(p, offset)
-	return n, cmp.Or(c.cancelled(), err)
+	bulk.Report(c.ctx, n)
+	return n, cmp.Or(c.ctx.Err(), err)
 }
 
 // Fault describes an error from opening or reading an input, without its path.

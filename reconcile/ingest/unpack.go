@@ -14,12 +14,13 @@ import (
 	"strings"
 
 	"waybill/carrier"
+	"waybill/reconcile/internal/bulk"
 	"waybill/reconcile/invoice"
 )
 
 // Limits of one input, including everything inside it.
 const (
-	// MaxBytes limits the input itself and, separately, all that it unpacks to.
+	// MaxBytes limits all that an input unpacks to. It also limits a stream, except in the nightly run.
 	MaxBytes   = 1 << 30
 	maxNesting = 3
 	maxMembers = 1000
@@ -34,6 +35,8 @@ type File struct {
 	workbook bool
 	refused  *invoice.FileError
 	budget   *budget
+	// local is the input, if it is read in place.
+	local *localFile
 }
 
 // Size returns the size of the file in bytes.
@@ -52,16 +55,25 @@ func Wanted(name string) bool {
 // damaged archive is passed as a file whose reading is refused. If the input itself cannot be read
 // or is too large, Unpack returns an [invoice.FileError].
 //
-// It works on a private copy, so the input may change or be a stream.
-func Unpack(ctx context.Context, name string, r io.Reader, each func(*File) error) error {
-	return new(budget).spool(ctx, r, func(data *io.SectionReader) error {
-		u := unpacker{each: each}
-		return u.visit(ctx, name, data, 0)
-	})
+// It works on a private copy, so the input may change or be a stream. A local file that is too large for that is read
+// in place, and Unpack returns an [invoice.FileError] if it changes.
+func Unpack(ctx context.Context, name string, r io.Reader, each func(*File) error) (err error) {
+	u := unpacker{each: each, local: inPlace(ctx, r)}
+	visit := func(data *io.SectionReader) error { return u.visit(ctx, name, data, 0) }
+	if u.local != nil {
+		err = visit(io.NewSectionReader(cancellable{ctx, u.local}, 0, u.local.opened.Size()))
+	} else {
+		err = (&budget{unlimited: bulk.Allowed(ctx)}).spool(ctx, r, visit)
+	}
+	if transient, ok := errors.AsType[transientError](err); ok {
+		return invoice.Unreadable("%s", transient)
+	}
+	return err
 }
 
 type unpacker struct {
 	each    func(*File) error
+	local   *localFile
 	budget  budget
 	members int
 }
@@ -71,7 +83,7 @@ func (u *unpacker) visit(ctx context.Context, name string, data *io.SectionReade
 	if _, err := io.Copy(sum, io.NewSectionReader(data, 0, data.Size())); err != nil {
 		return err
 	}
-	f := &File{Name: carrier.Sanitise(name), SHA256: hex.EncodeToString(sum.Sum(nil)), data: data, budget: &u.budget}
+	f := &File{Name: carrier.Sanitise(name), SHA256: hex.EncodeToString(sum.Sum(nil)), data: data, budget: &u.budget, local: u.local}
 	members, err := f.members()
 	if err == nil && len(members) == 0 {
 		return u.each(f)
@@ -96,7 +108,8 @@ func (u *unpacker) visitAll(ctx context.Context, members []member, depth int) er
 	case u.members > maxMembers:
 		return invoice.Unreadable("the archive has more files than the limit of %d: unpack it first", maxMembers)
 	case declared > MaxBytes:
-		return invoice.Unreadable("the archive declares more than the limit of %d MiB: split it, or download it again if it is incomplete", MaxBytes>>20)
+		return invoice.Unreadable("the archive declares more than the limit of %d MiB: download it again if it is incomplete, or %s",
+			MaxBytes>>20, anySize)
 	}
 	for _, m := range members {
 		r, err := m.open()

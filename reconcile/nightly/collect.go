@@ -4,22 +4,22 @@ import (
 	"cmp"
 	"context"
 	"crypto/sha256"
+	"errors"
 	"fmt"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"waybill/carrier"
+	"waybill/internal/platform/dbconn"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/ingest"
 	"waybill/reconcile/internal/source"
+	"waybill/reconcile/internal/unfinished"
 	"waybill/reconcile/invoice"
 	"waybill/reconcile/store"
 )
-
-const defaultSourceTimeout = time.Hour
 
 // collection is what one source gave. A failure of the source itself is listed as a failed file.
 type collection struct {
@@ -31,10 +31,11 @@ type collection struct {
 
 // collect ingests the source's new and changed files. It has its own connection, which a timeout may break.
 func (n Night) collect(ctx context.Context, from sourceConfig) collection {
-	ctx, cancel := context.WithTimeout(ctx, cmp.Or(from.Timeout, defaultSourceTimeout))
+	ctx, cancel := withSourceTimeout(ctx, from.Timeout)
 	defer cancel()
 	c, place := collection{sourceConfig: from}, from.source.String()
 	options := fmt.Sprintf(" %.8x", sha256.Sum256([]byte(from.options.String())))
+	cleanupErr := n.removeAbandoned(ctx)
 	err := n.withSession(ctx, func(session *evaluate.Session) error {
 		seen, err := session.Downloads(ctx, place)
 		mapping, mappingErr := session.LastMapping(ctx)
@@ -65,10 +66,23 @@ func (n Night) collect(ctx context.Context, from sourceConfig) collection {
 			return session.MarkDownloaded(ctx, place, key, f.Version+options)
 		})
 	})
-	if err != nil {
+	if timeout, ok := errors.AsType[timeoutError](context.Cause(ctx)); ok && err != nil {
+		err = timeout
+	}
+	if err := cmp.Or(err, cleanupErr); err != nil {
 		c.files = append(c.files, store.Failed(place, invoice.Unreadable("the source failed: %s", carrier.Sanitise(err.Error()))))
 	}
 	return c
+}
+
+// removeAbandoned deletes the lines of interrupted imports, whose files may no longer be in any source.
+func (n Night) removeAbandoned(ctx context.Context) error {
+	conn, _, err := dbconn.Connect(ctx, n.Database)
+	if err != nil {
+		return err
+	}
+	defer dbconn.Close(ctx, conn)
+	return unfinished.RemoveAll(ctx, conn)
 }
 
 // uses reports whether a cleaned path or URL is a source, or the folder for reports.

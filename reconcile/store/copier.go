@@ -10,73 +10,89 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"waybill/reconcile"
 	"waybill/reconcile/invoice"
 )
 
-// batchBytes is how much of the lines is held in memory on its way to the database, twice: while one
-// batch is copied the next is read.
-const batchBytes = 128 << 10
+// batchBytes is the size of the lines that one transaction stores, which is about 5,000 lines.
+const batchBytes = 512 << 10
 
-// copier brings lines into the database while the next are read. Nothing else may use the connection
-// before wait has returned.
+// copier saves one batch of lines while the next is read.
 type copier struct {
-	conn *pgx.Conn
-	// batch is being filled; spare is the one before, which is on its way while done is not nil.
-	batch, spare []byte
-	done         chan error
+	// save runs on another goroutine, for one batch at a time. The batch is valid until it returns.
+	save func(context.Context, *batch) error
+	// filling is the next batch. saving is the previous one, which save is using while done is not nil.
+	filling, saving batch
+	done            chan error
 }
 
-// copyLines names the columns in the order in which add writes them.
+// batch holds lines in the text format of COPY. They lack the ids of their copies, which may not exist yet.
+type batch struct {
+	text copyRow
+	rows []batchRow
+	// withIDs is a reused buffer.
+	withIDs copyRow
+}
+
+// batchRow is a line that ends at an offset of its batch's text.
+type batchRow struct {
+	copy *reconcile.Copy
+	end  int
+}
+
+// copyLines names the columns in the order in which copyTo and add write them.
 const copyLines = `COPY invoice_lines (
-		file_id, row_no, invoice_id, line_no, kind, correction, informative, tracking_no, master_no, original_no,
+		file_id, invoice_id, row_no, line_no, kind, correction, informative, tracking_no, master_no, original_no,
 		reference, ship_date, charge_text, cents, carrier_label_id
 	) FROM STDIN`
 
-// add takes a line. An error may be that of an earlier batch.
-func (c *copier) add(ctx context.Context, file, bill int64, l invoice.Line) error {
-	r := copyRow(c.batch)
-	r = r.number(file).number(int64(l.Source.Row)).number(bill)
+// add takes a line of a copy. An error is that of an earlier batch.
+func (c *copier) add(ctx context.Context, of *reconcile.Copy, l invoice.Line) error {
+	r := c.filling.text.number(int64(l.Source.Row))
 	r = r.text(l.LineNo).text(string(l.Kind))
 	r = r.truth(l.Correction).truth(l.Informative)
 	r = r.text(l.TrackingNo).text(l.MasterTrackingNo).text(l.OriginalTrackingNo).text(l.Reference)
 	r = r.date(l.ShipDate).text(l.Text).number(l.Amount.Cents).text(l.CarrierLabelID)
 	r[len(r)-1] = '\n'
-	if c.batch = r; len(c.batch) < batchBytes {
+	c.filling.text, c.filling.rows = r, append(c.filling.rows, batchRow{of, len(r)})
+	if len(r) < batchBytes {
 		return nil
 	}
-	return c.send(ctx)
-}
-
-// send puts the batch on its way, once the one before has arrived.
-func (c *copier) send(ctx context.Context) error {
-	if err := c.wait(); err != nil || len(c.batch) == 0 {
+	if err := c.wait(); err != nil {
 		return err
 	}
-	done, batch := make(chan error, 1), c.batch
-	go func() {
-		_, err := c.conn.PgConn().CopyFrom(ctx, bytes.NewReader(batch), copyLines)
-		done <- err
-	}()
-	c.batch, c.spare, c.done = c.spare[:0], batch, done
+	c.filling, c.saving = c.saving, c.filling
+	c.filling.text, c.filling.rows = c.filling.text[:0], c.filling.rows[:0]
+	done := make(chan error, 1)
+	c.done = done
+	go func() { done <- c.save(ctx, &c.saving) }()
 	return nil
 }
 
-// flush brings everything into the database that was added.
-func (c *copier) flush(ctx context.Context) error {
-	if err := c.send(ctx); err != nil {
-		return err
-	}
-	return c.wait()
-}
+// rest waits for the batch that is being saved, and returns the lines that have not been passed to save.
+func (c *copier) rest() (*batch, error) { return &c.filling, c.wait() }
 
-// wait ends when nothing is on its way any more.
 func (c *copier) wait() error {
 	if c.done == nil {
 		return nil
 	}
 	err := <-c.done
 	c.done = nil
-	if err != nil {
+	return err
+}
+
+// copyTo inserts the lines. Their copies must have ids.
+func (b *batch) copyTo(ctx context.Context, conn *pgx.Conn) error {
+	if len(b.rows) == 0 {
+		return nil
+	}
+	start := 0
+	b.withIDs = b.withIDs[:0]
+	for _, row := range b.rows {
+		b.withIDs = append(b.withIDs.number(row.copy.FileID).number(row.copy.ID), b.text[start:row.end]...)
+		start = row.end
+	}
+	if _, err := conn.PgConn().CopyFrom(ctx, bytes.NewReader(b.withIDs), copyLines); err != nil {
 		return fmt.Errorf("copying lines: %w", err)
 	}
 	return nil

@@ -1,13 +1,16 @@
 package store
 
 import (
+	"context"
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/reconcile"
 	"waybill/reconcile/invoice"
 	"waybill/test/testdb"
 )
@@ -27,18 +30,20 @@ func TestCopiedLinesAreWhatWasRead(t *testing.T) {
 	t.Parallel()
 	conn := staging(t)
 	odd := []string{"", `\N`, `\.`, `a\tb`, "a\tb", "a\nb", "a\r\nb", `\`, "ä€😀", `"'`, "E'"}
-	c := copier{conn: conn}
+	c := copierTo(conn)
 	// More than two batches.
 	const lines = 30_000
 	for n := range lines {
-		require.NoError(t, c.add(t.Context(), 2, 7, invoice.Line{
+		require.NoError(t, c.add(t.Context(), &reconcile.Copy{FileID: 2, ID: 7}, invoice.Line{
 			Source: invoice.Source{Row: n}, CarrierLabelID: "A\\1", InvoiceNo: "0012", InvoiceDate: 20_000, LineNo: fmt.Sprint(n),
 			Kind: invoice.Fuel, Correction: n%2 == 0, Informative: n%3 == 0, TrackingNo: "1Z", MasterTrackingNo: "M",
 			OriginalTrackingNo: "O", Reference: "R", ShipDate: 19_999, Text: odd[n%len(odd)],
 			Amount: carrier.Money{Cents: -int64(n), Currency: "USD"}, StatedCents: 1 << 60,
 		}))
 	}
-	require.NoError(t, c.flush(t.Context()))
+	last, err := c.rest()
+	require.NoError(t, err)
+	require.NoError(t, last.copyTo(t.Context(), conn))
 	rows, err := conn.Query(t.Context(), `
 		SELECT
 			row_no, charge_text, correction, informative, cents,
@@ -69,8 +74,15 @@ func TestCopyThatFailsSaysSo(t *testing.T) {
 	t.Parallel()
 	conn := staging(t)
 	testdb.Exec(t, conn, `ALTER TABLE invoice_lines ADD CHECK (cents < 5)`)
-	c := copier{conn: conn}
-	require.NoError(t, c.add(t.Context(), 0, 0, invoice.Line{Amount: carrier.Money{Cents: 5}}))
-	require.ErrorContains(t, c.flush(t.Context()), "copying lines")
-	require.NoError(t, c.wait())
+	c := copierTo(conn)
+	fillsBatch := invoice.Line{Amount: carrier.Money{Cents: 5}, Text: strings.Repeat("x", batchBytes)}
+	require.NoError(t, c.add(t.Context(), &reconcile.Copy{}, fillsBatch))
+	require.ErrorContains(t, c.add(t.Context(), &reconcile.Copy{}, fillsBatch), "copying lines")
+	require.NoError(t, c.add(t.Context(), &reconcile.Copy{}, fillsBatch))
+	_, err := c.rest()
+	require.ErrorContains(t, err, "copying lines")
+}
+
+func copierTo(conn *pgx.Conn) *copier {
+	return &copier{save: func(ctx context.Context, b *batch) error { return b.copyTo(ctx, conn) }}
 }

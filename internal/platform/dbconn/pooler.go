@@ -41,7 +41,7 @@ func Connect(ctx context.Context, config *pgx.ConnConfig) (conn *pgx.Conn, share
 	if err != nil {
 		return nil, false, err
 	}
-	if shared, err = sharesSessions(ctx, conn); err != nil {
+	if shared, err = SharesSessions(ctx, conn); err != nil {
 		Close(ctx, conn)
 		return nil, false, err
 	}
@@ -60,11 +60,11 @@ func Close(ctx context.Context, conn *pgx.Conn) {
 	_ = conn.Close(ctx)
 }
 
-// sharesSessions reports whether conn's server session can change, or be given to another client.
+// SharesSessions reports whether conn's server session can change, or be given to another client.
 //
 // A process id that differs from the one announced at start-up only shows that there is a proxy. Neon's proxy
 // and PgBouncer in session mode also invent one, although each client keeps its session.
-func sharesSessions(ctx context.Context, conn *pgx.Conn) (bool, error) {
+func SharesSessions(ctx context.Context, conn *pgx.Conn) (bool, error) {
 	first, err := backendPID(ctx, conn)
 	if err != nil || first == conn.PgConn().PID() {
 		return false, err
