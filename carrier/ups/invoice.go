@@ -48,7 +48,7 @@ func (BillingData) Read(r io.Reader, sink invoice.Sink) error {
 	if err := rows.LearnDays(invoiceDate, transactionDate); err != nil {
 		return err
 	}
-	return rows.Each(sink, readRow)
+	return rows.Each(sink, make(nameKinds).readRow)
 }
 
 // checkFirst refuses a file that is another of UPS's, and passes over a header.

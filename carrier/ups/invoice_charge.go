@@ -40,9 +40,29 @@ var chargeNames = invoice.NewChargeTable(map[invoice.Kind]string{
 	invoice.InvoiceLevel:      "Service Charge, Late Payment Fee, Payment Processing Fee, Same Day Pickup, Future Day Pickup",
 })
 
+// nameKind is what a charge's name means according to chargeNames, and according to [invoice.TaxKind].
+type nameKind struct{ listed, levy invoice.Kind }
+
+// nameKinds caches the meaning of names, because a file repeats few of them.
+type nameKinds map[string]nameKind
+
+const maxNameKinds = 4096
+
+func (k nameKinds) of(name string) nameKind {
+	kind, known := k[name]
+	if !known {
+		if len(k) == maxNameKinds {
+			clear(k)
+		}
+		kind = nameKind{chargeNames.Leading(name), invoice.TaxKind(name)}
+		k[strings.Clone(name)] = kind
+	}
+	return kind
+}
+
 // sort sets the kind of a line.
-func (c charge) sort(line *invoice.Line) {
-	named := chargeNames.Leading(line.Text)
+func (c charge) sort(line *invoice.Line, name nameKind) {
+	named := name.listed
 	if c.detail == "GSR" {
 		named = invoice.ServiceCredit
 	}
@@ -52,8 +72,8 @@ func (c charge) sort(line *invoice.Line) {
 	line.Informative = c.class == "INF"
 	line.Correction = c.category == "ADJ" && named != invoice.Freight
 	line.Kind = c.kind(named, line.Correction)
-	if levy := invoice.TaxKind(line.Text); levy != invoice.Unknown && c.yieldsTo(levy) {
-		line.Kind = levy
+	if name.levy != invoice.Unknown && c.yieldsTo(name.levy) {
+		line.Kind = name.levy
 	}
 	shipment := line.TrackingNo != "" || line.MasterTrackingNo != "" || line.Reference != "" ||
 		named != invoice.InvoiceLevel && (c.category == "SHP" || c.category == "RTN") || named == invoice.Freight

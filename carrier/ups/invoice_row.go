@@ -49,7 +49,7 @@ var (
 )
 
 // readRow makes a line of a row, unless there is a complaint about it.
-func readRow(r *sheet.Row, lines []invoice.Line) []invoice.Line {
+func (names nameKinds) readRow(r *sheet.Row, lines []invoice.Line) []invoice.Line {
 	if !isVersion(r.Text(version)) {
 		r.Complain(invoice.RowBroken, "version", "the row is not of version 2.1, or its fields have slipped: download the file again")
 	}
@@ -75,7 +75,7 @@ func readRow(r *sheet.Row, lines []invoice.Line) []invoice.Line {
 	}
 	readAmounts(r, &line)
 	c := readCharge(r)
-	c.sort(&line)
+	c.sort(&line, names.of(line.Text))
 	line.LineNo = c.name()
 	return append(lines, line)
 }

@@ -101,6 +101,9 @@ var groupedNumber = regexp.MustCompile(`^([1-9]\d{0,2}(?:(?:,\d{3})+|(?:\.\d{3})
 // ID returns an identifier, with its leading zeros. It rejects the row if the identifier is too long, or has lost digits in
 // a spreadsheet.
 func (r *Row) ID(c Col) string {
+	if raw := r.raw(c); len(raw) <= maxID && isAlphanumeric(raw) {
+		return raw
+	}
 	value := invoice.CleanID(r.Text(c))
 	if c.isAccount && strings.ContainsAny(value, ".,'’") && groupedNumber.MatchString(value) {
 		value = strings.NewReplacer(",", "", ".", "", "'", "", "’", "").Replace(groupedNumber.ReplaceAllString(value, "$1"))
@@ -118,6 +121,15 @@ func (r *Row) ID(c Col) string {
 	return value
 }
 
+func isAlphanumeric(s string) bool {
+	for i := range len(s) {
+		if c := s[i]; (c < '0' || c > '9') && (c < 'A' || c > 'Z') && (c < 'a' || c > 'z') {
+			return false
+		}
+	}
+	return true
+}
+
 // NeedID is [Row.ID], but rejects the row if the field is empty.
 func (r *Row) NeedID(c Col) string {
 	value := r.ID(c)
@@ -132,7 +144,9 @@ func (r *Row) NeedID(c Col) string {
 func (r *Row) OurReference(columns ...Col) string {
 	references := make([]string, 0, 8)
 	for _, c := range columns {
-		references = append(references, r.raw(c))
+		if cell := r.raw(c); cell != "" {
+			references = append(references, cell)
+		}
 	}
 	return invoice.OurReference(references...)
 }

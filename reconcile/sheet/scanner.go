@@ -24,6 +24,8 @@ type scanner struct {
 	taken     int
 	delimiter byte
 	cells     []string
+	// enough, unless it is 0, is the number of cells after which a record may be cut off.
+	enough int
 }
 
 // record is one CSV record. Its cells are valid until the next is read.
@@ -55,7 +57,12 @@ func emptyFile() error {
 
 // splitLine splits at LF, CRLF or CR.
 func splitLine(data []byte, atEOF bool) (int, []byte, error) {
-	i := bytes.IndexAny(data, "\r\n")
+	// Two searches for one byte are much faster than bytes.IndexAny.
+	line, _, found := bytes.Cut(data, []byte("\n"))
+	i := bytes.IndexByte(line, '\r')
+	if i < 0 && found {
+		i = len(line)
+	}
 	switch {
 	case i < 0 && atEOF && len(data) > 0:
 		return len(data), data, nil
@@ -122,10 +129,13 @@ func (s *scanner) holdsRow(width int) bool {
 // split parses text into s.cells. open reports that it ends inside a quoted cell.
 func (s *scanner) split(text string) (ok, open bool) {
 	s.cells = s.cells[:0]
-	quotes := strings.Contains(text, `"`)
+	if !strings.Contains(text, `"`) {
+		s.splitPlain(text)
+		return true, false
+	}
 	for more := true; more; {
 		var cell string
-		if quotes && strings.HasPrefix(strings.TrimLeft(text, " "), `"`) {
+		if strings.HasPrefix(strings.TrimLeft(text, " "), `"`) {
 			if cell, text, ok = unquote(strings.TrimLeft(text, " ")[1:]); !ok {
 				return false, true
 			}
@@ -133,7 +143,7 @@ func (s *scanner) split(text string) (ok, open bool) {
 			if rest, text, more = s.cut(text); strings.TrimSpace(rest) != "" {
 				return false, false
 			}
-		} else if cell, text, more = s.cut(text); quotes && strings.Contains(cell, `"`) && !strings.HasPrefix(cell, `="`) {
+		} else if cell, text, more = s.cut(text); cell != "" && strings.Contains(cell, `"`) && !strings.HasPrefix(cell, `="`) {
 			return false, false
 		}
 		s.cells = append(s.cells, cell)
@@ -141,9 +151,28 @@ func (s *scanner) split(text string) (ok, open bool) {
 	return true, false
 }
 
+// splitPlain is split for text without quotation marks.
+func (s *scanner) splitPlain(text string) {
+	cells, delimiter, start := s.cells, s.delimiter, 0
+	for i := range len(text) {
+		if text[i] != delimiter {
+			continue
+		}
+		if cells, start = append(cells, text[start:i]), i+1; len(cells) == s.enough {
+			s.cells = cells
+			return
+		}
+	}
+	cells = append(cells, text[start:])
+	s.cells = cells
+}
+
+// cut uses a loop, because most cells are too short for strings.IndexByte to be faster.
 func (s *scanner) cut(text string) (cell, rest string, more bool) {
-	if i := strings.IndexByte(text, s.delimiter); i >= 0 {
-		return text[:i], text[i+1:], true
+	for i := range len(text) {
+		if text[i] == s.delimiter {
+			return text[:i], text[i+1:], true
+		}
 	}
 	return text, "", false
 }

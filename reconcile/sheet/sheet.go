@@ -155,6 +155,12 @@ func (s *Rows) survey() error {
 		return err
 	}
 	width := max(s.width, s.atLeast)
+	if s.learn == nil {
+		all.enough = width
+		for _, c := range slices.Concat(s.amounts, s.dates) {
+			all.enough = max(all.enough, c.at)
+		}
+	}
 	for r, end := all.next(width); end == nil; r, end = all.next(width) {
 		if r.no <= s.table.TitleLines || len(r.cells) < width {
 			continue

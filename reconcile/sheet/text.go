@@ -2,6 +2,7 @@ package sheet
 
 import (
 	"bufio"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io"
@@ -90,12 +91,15 @@ func (d *decoder) Transform(dst, src []byte, atEOF bool) (nDst, nSrc int, err er
 }
 
 func asciiPrefix(b []byte) int {
-	for i, c := range b {
-		if c >= utf8.RuneSelf {
-			return i
-		}
+	const highBits = 0x8080808080808080
+	i := 0
+	for len(b)-i >= 8 && binary.LittleEndian.Uint64(b[i:])&highBits == 0 {
+		i += 8
 	}
-	return len(b)
+	for i < len(b) && b[i] < utf8.RuneSelf {
+		i++
+	}
+	return i
 }
 
 // fromWestern decodes Windows-1252. The five bytes that mean nothing there become control characters,
