@@ -15,7 +15,7 @@ sources:
   - folder: /var/lib/waybill/invoices
     # Every source takes these options:
     # match: "*.csv"
-    # timeout: 1h
+    # timeout: 4h # For the whole source. The default is an hour for every 64 MiB.
     # carrier: fedex-eu
     # format: fedex-intl
     # columns: map.yaml

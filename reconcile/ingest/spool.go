@@ -38,10 +38,9 @@ func (b *budget) spool(ctx context.Context, r io.Reader, use func(*io.SectionRea
 		room = math.MaxInt64 - 1
 	}
 	tooLarge := invoice.Unreadable("the file, or what it unpacks to, is larger than the limit of %d MiB: %s", MaxBytes>>20, anySize)
-	if file, ok := r.(fs.File); ok {
-		if info, err := file.Stat(); err == nil && info.Size() > room {
-			return tooLarge
-		}
+	declared := declaredSize(r)
+	if declared > room {
+		return tooLarge
 	}
 	file, err := os.CreateTemp("", "waybill-invoice-")
 	if err != nil {
@@ -58,7 +57,20 @@ func (b *budget) spool(ctx context.Context, r io.Reader, use func(*io.SectionRea
 	if err != nil {
 		return explainFullDisk(err, size)
 	}
+	if b.unlimited && declared > 0 && size != declared {
+		return errChanged // A carrier is still uploading it.
+	}
 	return use(io.NewSectionReader(cancellable{ctx, file}, 0, size))
+}
+
+// declaredSize returns the size of a local or remote file, or 0 if it is unknown.
+func declaredSize(r io.Reader) int64 {
+	if file, ok := r.(fs.File); ok {
+		if info, err := file.Stat(); err == nil {
+			return info.Size()
+		}
+	}
+	return 0
 }
 
 func explainFullDisk(err error, written int64) error {

@@ -265,3 +265,14 @@ func TestAFileThatChangesWhileItIsReadDoesNotCount(t *testing.T) {
 		})
 	}
 }
+
+func TestAFullDatabaseDiskIsNamedAndLeavesNoLines(t *testing.T) {
+	t.Parallel()
+	i := newImporter(t)
+	testdb.Exec(t, i.pool, fmt.Sprintf(`
+		CREATE FUNCTION fill() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN RAISE disk_full; END $$;
+		CREATE TRIGGER fill BEFORE INSERT ON invoice_lines FOR EACH ROW WHEN (new.row_no = %d) EXECUTE FUNCTION fill()`, midway))
+	_, err := i.read(i.connect(), func() {})
+	require.ErrorContains(t, err, "the database's disk is full")
+	require.Zero(t, i.count("invoice_files")+i.count("invoices")+i.count("invoice_lines"))
+}

@@ -1,0 +1,94 @@
+package ingest
+
+import (
+	"archive/zip"
+	"cmp"
+	"context"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+	"testing/fstest"
+
+	"github.com/stretchr/testify/require"
+
+	"waybill/reconcile/internal/bulk"
+	"waybill/reconcile/invoice"
+)
+
+func nightly(t *testing.T) context.Context { return bulk.Allow(t.Context(), func(int) {}) }
+
+func TestOnlyAnUnlimitedBudgetTakesAStreamBeyondTheLimit(t *testing.T) {
+	t.Parallel()
+	spool := func(b budget) error {
+		return b.spool(t.Context(), strings.NewReader("ab"), func(*io.SectionReader) error { return nil })
+	}
+	require.NoError(t, spool(budget{used: MaxBytes - 2}))
+	require.ErrorContains(t, spool(budget{used: MaxBytes - 1}), "limit of 1024 MiB")
+	require.NoError(t, spool(budget{used: MaxBytes - 1, unlimited: true}))
+}
+
+func TestTheNightlyRunStillLimitsArchives(t *testing.T) {
+	t.Parallel()
+	var huge strings.Builder
+	w := zip.NewWriter(&huge)
+	_, err := w.CreateRaw(&zip.FileHeader{Name: "a.csv", UncompressedSize64: MaxBytes + 1})
+	require.NoError(t, cmp.Or(err, w.Close()))
+	previews, err := Inspect(nightly(t), "a.zip", strings.NewReader(huge.String()), Options{})
+	require.NoError(t, err)
+	require.Regexp(t, "limit of 1024 MiB.* uncompressed", previews[0].Refused.Advice)
+}
+
+func TestALargeLocalFileIsReadInPlace(t *testing.T) {
+	t.Parallel()
+	file, err := os.Create(filepath.Join(t.TempDir(), "a.csv"))
+	require.NoError(t, err)
+	defer func() { _ = file.Close() }()
+	require.Nil(t, inPlace(t.Context(), file))
+	require.NotNil(t, inPlace(nightly(t), file))
+
+	const size = 5 << 30 // The file is sparse.
+	_, err = file.WriteAt([]byte("across"), size-3)
+	require.NoError(t, err)
+	end := make([]byte, 10)
+	n, err := inPlace(t.Context(), file).ReadAt(end, size-3)
+	require.ErrorIs(t, err, io.EOF)
+	require.Equal(t, "across", string(end[:n]))
+}
+
+// growing is a remote file that has more content than it had when it was opened.
+type growing struct {
+	fs.File
+	content io.Reader
+}
+
+func (g growing) Read(p []byte) (int, error) { return g.content.Read(p) }
+
+func TestADownloadThatGrowsIsRefused(t *testing.T) {
+	t.Parallel()
+	download := func(content string) error {
+		opened, err := fstest.MapFS{"a.csv": {Data: []byte(header + charge)}}.Open("a.csv")
+		require.NoError(t, err)
+		_, err = Inspect(nightly(t), "a.csv", growing{opened, strings.NewReader(content)}, Options{})
+		return err
+	}
+	require.NoError(t, download(header+charge))
+	require.ErrorContains(t, download(header+charge+charge), "changed while it was being read")
+}
+
+// A refused archive would be stored, and not read again when there is room.
+func TestAFullTemporaryFolderIsNoFaultOfAnArchive(t *testing.T) {
+	t.Parallel()
+	var calls int
+	err := Unpack(t.Context(), "a.zip", strings.NewReader(zipped("a.csv", header+charge)), func(*File) error {
+		calls++
+		return explainFullDisk(&fs.PathError{Op: "write", Err: syscall.ENOSPC}, 3<<20)
+	})
+	var fault *invoice.FileError
+	require.ErrorAs(t, err, &fault)
+	require.Regexp(t, "full after 3 MiB.* TMPDIR", fault.Advice)
+	require.Equal(t, 1, calls)
+}
