@@ -48,14 +48,14 @@ type nameKinds map[string]nameKind
 
 const maxNameKinds = 4096
 
-func (k nameKinds) of(name string) nameKind {
-	kind, known := k[name]
+func (names nameKinds) of(name string) nameKind {
+	kind, known := names[name]
 	if !known {
-		if len(k) == maxNameKinds {
-			clear(k)
+		if len(names) == maxNameKinds {
+			clear(names)
 		}
 		kind = nameKind{chargeNames.Leading(name), invoice.TaxKind(name)}
-		k[strings.Clone(name)] = kind
+		names[strings.Clone(name)] = kind
 	}
 	return kind
 }
