@@ -1,18 +1,41 @@
 package report
 
 import (
+	"fmt"
 	"io"
 	"os"
+	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/mattn/go-isatty"
 	"github.com/schollz/progressbar/v3"
 )
 
-// Progress shows a progress bar on a terminal. The zero value shows nothing.
+// Progress shows a progress bar on a terminal. Elsewhere, it shows nothing without [Progress.Log]. The zero value is usable.
 type Progress struct {
 	terminal io.Writer
 	bar      *progressbar.ProgressBar
+	// step is nil between steps. The log reads it from another goroutine.
+	step atomic.Pointer[progressStep]
+}
+
+type progressStep struct {
+	name, unit string
+	total      int64
+	done       atomic.Int64
+}
+
+func (s *progressStep) String() string {
+	switch {
+	case s == nil:
+		return "running"
+	case s.total > 0:
+		return fmt.Sprintf("%s (%d of %d%s)", s.name, s.done.Load(), s.total, s.unit)
+	case s.done.Load() > 0:
+		return fmt.Sprintf("%s (%d%s)", s.name, s.done.Load(), s.unit)
+	}
+	return s.name
 }
 
 // NewProgress returns a Progress that writes to w. It shows nothing unless w is a terminal.
@@ -21,6 +44,33 @@ func NewProgress(w io.Writer) *Progress {
 		return &Progress{terminal: w}
 	}
 	return new(Progress)
+}
+
+const logEvery = 30 * time.Second
+
+// Log writes a line about the current step to w every 30 seconds, until stop is called. It writes nothing if p shows a bar.
+func (p *Progress) Log(w io.Writer) (stop func()) { return p.logAt(w, time.Now(), time.Tick(logEvery)) }
+
+func (p *Progress) logAt(w io.Writer, began time.Time, ticks <-chan time.Time) (stop func()) {
+	if p.terminal != nil {
+		return func() {}
+	}
+	stopped := make(chan struct{})
+	var logging sync.WaitGroup
+	logging.Go(func() {
+		for {
+			select {
+			case <-stopped:
+				return
+			case now := <-ticks:
+				fmt.Fprintf(w, "progress after %s: %s\n", now.Sub(began).Round(time.Second), p.step.Load())
+			}
+		}
+	})
+	return func() {
+		close(stopped)
+		logging.Wait()
+	}
 }
 
 // UnknownTotal as the size of a step shows a counter instead of a bar.
@@ -34,16 +84,17 @@ const (
 
 // BeginReading ends the previous step, and starts one that counts bytes with [Progress.Write].
 func (p *Progress) BeginReading(step string, bytes int64) {
-	p.begin(step, bytes, progressbar.OptionShowBytes(true))
+	p.begin(step, " bytes", bytes, progressbar.OptionShowBytes(true))
 }
 
 // BeginCounting ends the previous step, and starts one that counts items with [Progress.Add].
 func (p *Progress) BeginCounting(step string, things int64) {
-	p.begin(step, things, progressbar.OptionShowCount(), progressbar.OptionShowTotalBytes(things != UnknownTotal))
+	p.begin(step, "", things, progressbar.OptionShowCount(), progressbar.OptionShowTotalBytes(things != UnknownTotal))
 }
 
-func (p *Progress) begin(step string, total int64, shown ...progressbar.Option) {
+func (p *Progress) begin(step, unit string, total int64, shown ...progressbar.Option) {
 	p.End()
+	p.step.Store(&progressStep{name: step, unit: unit, total: total})
 	if p.terminal == nil || total <= 0 && total != UnknownTotal {
 		return
 	}
@@ -60,6 +111,9 @@ func (p *Progress) begin(step string, total int64, shown ...progressbar.Option) 
 
 // Add counts finished items.
 func (p *Progress) Add(things int) {
+	if step := p.step.Load(); step != nil {
+		step.done.Add(int64(things))
+	}
 	if p.bar != nil {
 		// A bar that is full, or a terminal that has gone, is no reason to stop.
 		_ = p.bar.Add(things)
@@ -72,8 +126,9 @@ func (p *Progress) Write(done []byte) (int, error) {
 	return len(done), nil
 }
 
-// End removes the bar.
+// End ends the step, and removes its bar.
 func (p *Progress) End() {
+	p.step.Store(nil)
 	if p.bar != nil {
 		_ = p.bar.Finish() // As in Add.
 		p.bar = nil

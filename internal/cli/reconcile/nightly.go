@@ -38,7 +38,9 @@ func (c *nightlyCommand) Run(p *command.Process, x *exit) error {
 		if c.AsOf == "" {
 			night.AsOf = invoice.DateOf(time.Now(), zone)
 		}
+		stopLog := night.Progress.Log(p.Stderr)
 		summary, err := night.Run(p.Ctx)
+		stopLog()
 		fmt.Fprint(p.Stdout, summary)
 		if c.At == "" {
 			x.status = summary.ExitStatus
