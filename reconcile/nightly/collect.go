@@ -18,6 +18,7 @@ import (
 	"waybill/reconcile/internal/source"
 	"waybill/reconcile/internal/unfinished"
 	"waybill/reconcile/invoice"
+	"waybill/reconcile/report"
 	"waybill/reconcile/store"
 )
 
@@ -102,7 +103,10 @@ func (n Night) download(ctx context.Context, to *store.Store, f source.File, o i
 		return []store.File{store.Failed(f.Name, err)}, nil
 	}
 	defer func() { _ = content.Close() }()
-	return to.Ingest(ctx, store.Ingestion{Name: f.Name, Content: content, Options: o, Received: n.AsOf})
+	progress := cmp.Or(n.Progress, new(report.Progress))
+	progress.BeginCounting("reading the lines of "+strconv.Quote(f.Name), report.UnknownTotal)
+	defer progress.End()
+	return to.Ingest(ctx, store.Ingestion{Name: f.Name, Content: content, Options: o, Received: n.AsOf, OnLine: func() { progress.Add(1) }})
 }
 
 // filesOf returns the files that concern a carrier. A failure of a shared source concerns all.
