@@ -49,5 +49,39 @@ func TestInvoiceMarksItsLines(t *testing.T) {
 	require.NotContains(t, page.marks()[1], "withheld")
 
 	v.bill("C1", today(), "USD", line{"freight", "STRAY", -900})
-	require.Empty(t, v.sees(path).marks()[3], "the charge was credited")
+	require.Contains(t, v.sees(path).marks()[3], "Credited")
+}
+
+func TestACreditedRepeatIsMarkedAndCannotBeDisputed(t *testing.T) {
+	t.Parallel()
+	for name, test := range map[string]struct {
+		credit func(v *visitor)
+		mark   string
+	}{
+		"Recorded": {func(v *visitor) { v.decide(reconcile.PossibleDuplicateLine, store.Credit) }, "Credited"},
+		"Printed":  {func(v *visitor) { v.bill("C1", today(), "USD", line{"freight", "TRACK1", -645}) }, "Credited"},
+		"Partly":   {func(v *visitor) { v.bill("C1", today(), "USD", line{"freight", "TRACK1", -300}) }, "3.45 USD withheld"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			v := clerk(t)
+			path := v.bill("A1", today()-1, "USD", line{"freight", "TRACK1", 645}, line{"freight", "TRACK1", 645})
+			test.credit(v)
+			page := v.sees(path)
+			require.Empty(t, page.marks()[0])
+			require.Contains(t, page.marks()[1], test.mark)
+			require.Contains(t, page.body, `aria-label="Dispute: row 2,`)
+			require.NotContains(t, page.body, ": row 3,")
+		})
+	}
+}
+
+func TestThePriceOfACreditedOverchargeCanBeDisputed(t *testing.T) {
+	t.Parallel()
+	v := clerk(t)
+	path := v.bill("A1", today()-1, "USD", line{"freight", "TRACK1", 9645}, line{"tax", "TRACK1", 1929})
+	v.decide(reconcile.OverBilled, store.Credit)
+	page := v.sees(path, "Quoted, before tax 6.45 USD Billed, including tax 115.74 USD Difference, including tax 109.29 USD")
+	require.Contains(t, page.marks()[0], "Credited")
+	require.Contains(t, page.body, `aria-label="Dispute: row 2,`)
 }

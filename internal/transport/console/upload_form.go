@@ -19,11 +19,21 @@ type columnForm struct {
 	ingest.Outline
 	Map     neutral.Map
 	entries []ingest.Entry
+	// currencies has the currency of each entry that is a configured account, by name.
+	currencies map[string]string
 	// roles has the submitted role of each column, so that a refused form keeps choices that a map cannot hold.
 	roles []string
 }
 
-// guess fills the form from the file alone.
+func (c *Console) newColumnForm(outline ingest.Outline, entries []ingest.Entry) *columnForm {
+	f := &columnForm{Outline: outline, entries: entries, currencies: make(map[string]string)}
+	for _, e := range entries {
+		f.currencies[e.Name] = c.Carriers.Limits(c.Carriers.Name(e.Name)).Currency
+	}
+	return f
+}
+
+// guess fills the form from the file, and from what all accounts have in common.
 func (f *columnForm) guess() {
 	f.Map = neutral.Guess(f.Columns)
 	maps.DeleteFunc(f.Map.Amounts, func(_, kind string) bool { return !slices.Contains(furtherKinds, invoice.Kind(kind)) })
@@ -32,6 +42,13 @@ func (f *columnForm) guess() {
 	if len(f.entries) == 1 {
 		f.Map.Constants["carrier"] = f.entries[0].Name
 	}
+	if currencies := slices.Compact(slices.Sorted(maps.Values(f.currencies))); len(currencies) == 1 && f.lacksCurrency() {
+		f.Map.Constants["currency"] = currencies[0]
+	}
+}
+
+func (f *columnForm) lacksCurrency() bool {
+	return f.Map.Columns["currency"]+f.Map.Constants["currency"] == ""
 }
 
 func (f *columnForm) column(role string) sheet.Column {
@@ -191,6 +208,10 @@ func (f *columnForm) readConstants(r *request) error {
 		constants["account"] = numbers[0]
 	}
 	var advice []string
+	if currency := f.currencies[constants["carrier"]]; currency != "" && f.lacksCurrency() {
+		constants["currency"] = currency
+		advice = append(advice, "Check the suggested currency, "+currency+", which is the account's, and choose Preview again.")
+	}
 	for _, name := range f.Map.Missing() {
 		if name != "account" || constants["carrier"] != "" {
 			advice = append(advice, missingAdvice[name])

@@ -74,7 +74,7 @@ func (c *Console) showColumns(r *request) error {
 	if err != nil {
 		return err
 	}
-	form := &columnForm{Outline: outline, entries: in.Options.Entries}
+	form := c.newColumnForm(outline, in.Options.Entries)
 	if layout != nil {
 		form.Map = layout.Map
 	} else {
@@ -93,7 +93,7 @@ func (c *Console) mapColumns(r *request) error {
 	if err != nil {
 		return err
 	}
-	form := &columnForm{Outline: outline, entries: in.Options.Entries}
+	form := c.newColumnForm(outline, in.Options.Entries)
 	err = form.read(r)
 	var parameter string
 	if err == nil {

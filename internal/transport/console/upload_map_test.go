@@ -78,8 +78,6 @@ func TestAColumnMapIsRememberedAndCanBeChanged(t *testing.T) {
 	v := mappingVisitor(t)
 	const first = "Acme Parcels\n\nInvoice,Date,Parcel,Net,VAT\nI1,09/03/2026,T1,40.00,8.00\nTotal,,,40.00,8.00\n"
 	preview, form := v.startMapping("1.csv", first, "Map columns")
-	form = v.submitColumns(preview, form).requireStatus(t, http.StatusBadRequest)
-	require.Contains(t, form.body, "Choose the column with the currency, or enter it.")
 	form = v.submitColumns(preview, form, "every_currency", "eur").requireStatus(t, http.StatusBadRequest)
 	require.Contains(t, form.body, "can be read in two ways")
 	preview = v.submitColumns(preview, form, "dates", "day-first").location(t)
@@ -178,4 +176,27 @@ func TestWhatCannotBeMappedIsExplained(t *testing.T) {
 	}
 	v.get(preview+"?map=broken").requireStatus(t, http.StatusBadRequest)
 	require.Equal(t, "0", v.value(`SELECT count(*) FROM invoice_files`))
+}
+
+func TestTheAccountsCurrencyIsSuggested(t *testing.T) {
+	t.Parallel()
+	v := mappingVisitor(t)
+	suggested := func(amount string) (preview string, form response, currency string) {
+		preview, form = v.startMapping("1.csv", "Invoice,Date,Parcel,"+amount+"\nI1,2026-03-09,T1,40.00\n", "Map columns")
+		return preview, form, form.input(t, "every_currency")
+	}
+	_, _, currency := suggested("Net")
+	require.Equal(t, "USD", currency)
+	_, _, currency = suggested("Net (EUR)")
+	require.Equal(t, "EUR", currency, "the file's own currency takes precedence")
+
+	for _, c := range v.consoles {
+		c.Entries = []ingest.Entry{{Name: "other", Accounts: []string{"O-1"}}}
+	}
+	preview, form, currency := suggested("Net")
+	require.Empty(t, currency, "the account is not chosen yet")
+	require.Contains(t, v.submitColumns(preview, form, "every_carrier", "other").body, "Choose the column with the currency, or enter it.")
+	form = v.submitColumns(preview, form, "every_carrier", "sim").requireStatus(t, http.StatusBadRequest)
+	require.Contains(t, form.body, "Check the suggested currency")
+	require.Contains(t, v.get(v.submitColumns(preview, form).location(t)).body, "40.00\u00a0USD")
 }
