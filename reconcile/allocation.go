@@ -14,6 +14,8 @@ type Credit struct {
 	Line *Charge
 	// Cents is positive and includes Tax. Both are in minor units.
 	Cents, Tax int64
+
+	onGoods bool
 }
 
 // Allocation is a stored decision that a credit settles a finding's charge, up to an amount in minor units.
@@ -170,7 +172,8 @@ func (a *audit) listCredits() {
 		}
 		net := -p.amount - p.returnsRoutine
 		tax := max(prorate(p.tax.cents, net, p.amount), 0)
-		a.Credits = append(a.Credits, Credit{ID: p.creditID(), Line: largest(p.lines), Cents: net + tax, Tax: tax})
+		line := largest(p.lines)
+		a.Credits = append(a.Credits, Credit{ID: p.creditID(), Line: line, Cents: net + tax, Tax: tax, onGoods: a.onGoods[line]})
 	}
 }
 

@@ -34,11 +34,15 @@ func (a *audit) close() Verdict {
 	for _, state := range a.states {
 		a.Standings = append(a.Standings, state())
 	}
+	a.findImportTax()
 	a.flagExcessCredits()
 	a.listCredits()
 	for _, p := range a.postings {
 		for _, c := range filter(p.lines, func(*Charge) bool { return p.disputes == nil }) {
-			a.Placements = append(a.Placements, Placement{Charge: c, Bucket: bucketOf(c, p.bucket), Label: a.labelOf[c]})
+			a.Placements = append(a.Placements, Placement{Charge: c, Bucket: bucketOf(c, p.bucket), Label: a.labelOf[c], onGoods: a.onGoods[c]})
+		}
+		if p.finding.ChargeKind == invoice.Tax && len(p.lines) > 0 && a.onGoods[largest(p.lines)] {
+			p.finding.ChargeKind = invoice.ImportTax
 		}
 		p.describeParts()
 		if !p.isCredit && p.credited() > 0 && p.open+p.openTax == 0 {

@@ -42,6 +42,8 @@ type Placement struct {
 	Bucket Bucket
 	// Label is nil if the charge belongs to no label.
 	Label *Label
+
+	onGoods bool
 }
 
 // Standing says how a label stands.

@@ -14,11 +14,14 @@ type audit struct {
 	matching
 
 	// repeated marks the lines of repeats. repeatedOnAccount is what they add to [InvoiceSums].
+	repeats           []*repeat
 	repeated          map[*Charge]bool
 	repeatedOnAccount map[accountSum]int64
 	// tax is the tax that was levied on each line. levied marks the tax lines that it came from.
 	tax    map[*Charge]levy
 	levied map[*Charge]bool
+	// onGoods marks the tax lines that are booked as import tax.
+	onGoods map[*Charge]bool
 
 	// parcelFees is the sum of each invoice's small fees for each parcel.
 	parcelFees map[parcelKey]int64

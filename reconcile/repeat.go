@@ -166,7 +166,7 @@ func (a *audit) markRepeats(repeats []*repeat) {
 	if len(repeats) == 0 {
 		return
 	}
-	a.repeated, a.repeatedOnAccount = make(map[*Charge]bool), make(map[accountSum]int64)
+	a.repeats, a.repeated, a.repeatedOnAccount = repeats, make(map[*Charge]bool), make(map[accountSum]int64)
 	for _, r := range repeats {
 		for _, c := range r.lines {
 			a.repeated[c] = true

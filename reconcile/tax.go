@@ -49,10 +49,9 @@ func UntaxedKinds() []invoice.Kind {
 // their amounts. Tax lines that no charge explains stay, and are treated like duty.
 func (a *audit) allocateTax(lines []*Charge) {
 	a.tax, a.levied = make(map[*Charge]levy), make(map[*Charge]bool)
-	untaxed := UntaxedKinds()
 	for _, lines := range groupBy(lines, (*Charge).invoiceKey) {
 		taxes := filter(lines, func(c *Charge) bool { return c.Kind == invoice.Tax && !a.repeated[c] })
-		base := filter(lines, func(c *Charge) bool { return !slices.Contains(untaxed, c.Kind) })
+		base := filter(lines, isTaxable)
 		if lines[0].number() == "" || len(taxes) == 0 {
 			a.allocateInvoiceTax(lines[0], taxes, base)
 			continue
@@ -96,9 +95,9 @@ func (a *audit) levy(taxes, base []*Charge, tax, net int64, estimated bool) {
 	}
 }
 
-func (e *entry) taxable() []*Charge {
-	return filter(e.all(), func(c *Charge) bool { return !slices.Contains(UntaxedKinds(), c.Kind) })
-}
+func isTaxable(c *Charge) bool { return !slices.Contains(UntaxedKinds(), c.Kind) }
+
+func (e *entry) taxable() []*Charge { return filter(e.all(), isTaxable) }
 
 // leviesTax reports whether an entry's tax is on the carrier's charges, and not on the goods.
 func (e *entry) leviesTax() bool {

@@ -28,7 +28,7 @@ func (e *evaluation) addCosts(v reconcile.Verdict) {
 	taxed := make(map[Cost]bool)
 	for _, p := range v.Placements {
 		c := p.Charge
-		kind := c.CostKind()
+		kind := p.CostKind()
 		if p.Bucket == reconcile.InvoiceLevel && kind == invoice.Freight { // It is a reseller's fee.
 			kind = invoice.InvoiceLevel
 		}
@@ -47,12 +47,16 @@ func (e *evaluation) addCosts(v reconcile.Verdict) {
 		}
 		own, inGroup := costs[a.Credit]
 		if !inGroup { // A person has allocated a credit from elsewhere.
-			own = Cost{e.billOf(a.Credit).InvoiceKey, e.creditShops[a.CreditID], a.Credit.CostKind()}
+			own = Cost{e.billOf(a.Credit).InvoiceKey, e.creditShops[a.CreditID], e.allocated[a.CreditID].CostKind()}
 		}
 		// The credit's tax follows the charge's to the shop, unless that was billed for the invoice as a whole.
 		if e.allocated[a.CreditID].Tax > 0 && taxed[Cost{settled.InvoiceKey, settled.Shop, invoice.Tax}] && a.AllocationID != 0 {
 			e.Costs[Cost{own.InvoiceKey, own.Shop, invoice.Tax}] += a.Tax
 			e.Costs[Cost{own.InvoiceKey, settled.Shop, invoice.Tax}] -= a.Tax
+		}
+		if a.Credit.Kind == invoice.Tax && own.Kind == invoice.ImportTax { // The part that settles the carrier's own tax is no import tax.
+			e.Costs[own] += a.Tax
+			e.Costs[Cost{own.InvoiceKey, own.Shop, invoice.Tax}] -= a.Tax
 		}
 		e.Costs[own] += a.Net
 		e.Costs[Cost{own.InvoiceKey, settled.Shop, settled.Kind}] -= a.Net
