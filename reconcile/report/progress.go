@@ -49,20 +49,24 @@ func NewProgress(w io.Writer) *Progress {
 const logEvery = 30 * time.Second
 
 // Log writes a line about the current step to w every 30 seconds, until stop is called. It writes nothing if p shows a bar.
-func (p *Progress) Log(w io.Writer) (stop func()) { return p.logAt(w, time.Now(), time.Tick(logEvery)) }
+func (p *Progress) Log(w io.Writer) (stop func()) { return p.logAt(w, time.Tick(logEvery)) }
 
-func (p *Progress) logAt(w io.Writer, began time.Time, ticks <-chan time.Time) (stop func()) {
+func (p *Progress) logAt(w io.Writer, ticks <-chan time.Time) (stop func()) {
 	if p.terminal != nil {
 		return func() {}
 	}
 	stopped := make(chan struct{})
 	var logging sync.WaitGroup
 	logging.Go(func() {
+		var began time.Time
 		for {
 			select {
 			case <-stopped:
 				return
 			case now := <-ticks:
+				if began.IsZero() {
+					began = now.Add(-logEvery)
+				}
 				fmt.Fprintf(w, "progress after %s: %s\n", now.Sub(began).Round(time.Second), p.step.Load())
 			}
 		}

@@ -19,9 +19,9 @@ func (l logLines) Write(line []byte) (int, error) {
 func TestProgressLogsTheCurrentStepAtEachTick(t *testing.T) {
 	t.Parallel()
 	p, lines, ticks, began := new(Progress), make(logLines), make(chan time.Time), time.Unix(0, 0)
-	defer p.logAt(lines, began, ticks)()
-	after := func(seconds time.Duration) string {
-		ticks <- began.Add(seconds*time.Second + time.Millisecond)
+	defer p.logAt(lines, ticks)()
+	after := func(seconds int) string {
+		ticks <- began.Add(time.Duration(seconds) * time.Second)
 		return <-lines
 	}
 	require.Equal(t, "progress after 30s: running\n", after(30))
@@ -43,7 +43,7 @@ func TestProgressLogsNothingBeforeATickOrOnATerminal(t *testing.T) {
 	t.Parallel()
 	var log bytes.Buffer
 	p := new(Progress)
-	stop := p.logAt(&log, time.Time{}, nil)
+	stop := p.logAt(&log, nil)
 	p.BeginCounting("matching", 1)
 	p.Add(1)
 	p.End()
@@ -51,7 +51,7 @@ func TestProgressLogsNothingBeforeATickOrOnATerminal(t *testing.T) {
 
 	ticks := make(chan time.Time, 1)
 	ticks <- time.Time{}
-	(&Progress{terminal: new(bytes.Buffer)}).logAt(&log, time.Time{}, ticks)()
+	(&Progress{terminal: new(bytes.Buffer)}).logAt(&log, ticks)()
 	require.Len(t, ticks, 1)
 	require.Zero(t, log.Len())
 }
