@@ -1246,7 +1246,8 @@ CREATE TABLE public.reconcile_checkpoints (
     last_copy bigint NOT NULL,
     checkpoint jsonb,
     sources jsonb DEFAULT '{}'::jsonb NOT NULL,
-    skipped boolean DEFAULT false NOT NULL
+    skipped boolean DEFAULT false NOT NULL,
+    run bigint DEFAULT 0 NOT NULL
 );
 
 -- reconcile/store: Each reconciliation run, with its exit status and report.
@@ -1295,7 +1296,9 @@ CREATE TABLE public.reconcile_results (
     cents bigint NOT NULL,
     tracking_no text,
     quoted_cents bigint,
-    credited_cents bigint
+    credited_cents bigint,
+    added_by bigint,
+    removed_by bigint
 );
 
 ALTER TABLE ONLY public.reconcile_results REPLICA IDENTITY FULL;
@@ -2022,8 +2025,6 @@ CREATE INDEX invoice_credits_key ON public.invoice_credits USING btree (carrier,
 
 CREATE UNIQUE INDEX invoice_files_current ON public.invoice_files USING btree (sha256, carrier) WHERE (NOT superseded);
 
-CREATE INDEX invoice_lines_invoice ON public.invoice_lines USING btree (invoice_id);
-
 CREATE INDEX invoice_lines_label ON public.invoice_lines USING btree (carrier_label_id) WHERE (carrier_label_id <> ''::text);
 
 CREATE INDEX invoice_lines_master ON public.invoice_lines USING btree (public.reconcile_key(master_no) COLLATE "C") WHERE (master_no <> ''::text);
@@ -2033,6 +2034,8 @@ CREATE INDEX invoice_lines_number ON public.invoice_lines USING btree (public.re
 CREATE INDEX invoice_lines_original ON public.invoice_lines USING btree (public.reconcile_key(original_no) COLLATE "C") WHERE (original_no <> ''::text);
 
 CREATE INDEX invoice_lines_reference ON public.invoice_lines USING hash (reference) WHERE (reference <> ''::text);
+
+CREATE INDEX invoice_lines_rows ON public.invoice_lines USING btree (invoice_id, ((row_no / 256)));
 
 CREATE INDEX invoice_payments_invoice ON public.invoice_payments USING btree (carrier, public.reconcile_key(invoice_no));
 
@@ -2176,11 +2179,15 @@ CREATE INDEX order_views_listed ON public.order_views USING btree (view, created
 
 CREATE INDEX order_views_shop ON public.order_views USING btree (shop, view, created_at, intent_id) WHERE (shop <> ''::text);
 
+CREATE INDEX reconcile_results_added ON public.reconcile_results USING btree (carrier, added_by) WHERE (added_by IS NOT NULL);
+
 CREATE INDEX reconcile_results_key ON public.reconcile_results USING btree (carrier, key);
 
 CREATE INDEX reconcile_results_parcels ON public.reconcile_results USING btree (bill_no) WHERE (tracking_no IS NOT NULL);
 
 CREATE INDEX reconcile_results_recheck ON public.reconcile_results USING btree (carrier) WHERE (outcome = 'recheck'::text);
+
+CREATE INDEX reconcile_results_removed ON public.reconcile_results USING btree (carrier, removed_by) WHERE (removed_by IS NOT NULL);
 
 CREATE UNIQUE INDEX recoveries_open ON public.recoveries USING btree ((true)) WHERE (ended_at IS NULL);
 

@@ -185,7 +185,7 @@ type Finding struct {
 
 	// Cause may be empty: see [Finding.CauseOrKind].
 	Cause Cause
-	// Parcels is the number of parcels in a [SmallDifferences] finding.
+	// Parcels is the number of parcels in a [SmallDifferences] finding, or of labels in a total of [Pending] ones.
 	Parcels int64
 	// GroupKey is the [Group.TrackingNo] of the group that produced the finding, or is empty.
 	GroupKey string

@@ -169,3 +169,26 @@ func (a *audit) reportUnbilled(l *Label) LabelState {
 	a.report(f)
 	return state
 }
+
+// AboutWaiting returns one [Pending] finding for several labels of one account number, shop and currency. like describes
+// them, and its Cost is their sum.
+func AboutWaiting(like Label, labels int64) Finding {
+	why := InsideGrace
+	if like.BilledOnUse {
+		why = AwaitingUse
+	}
+	f := aboutLabel(Pending, Info, why, like)
+	if !like.CostUnknown {
+		f = f.expecting(like.Cost)
+	}
+	f.ID, f.Parcels = findingID(Pending, like.Carrier, like.Account, like.Shop, f.Expected.Currency, string(why)), labels
+	return f
+}
+
+// Count returns the number of labels if the finding is a total of waiting labels, and otherwise 1.
+func (f Finding) Count() int64 {
+	if f.Kind == Pending {
+		return max(f.Parcels, 1)
+	}
+	return 1
+}

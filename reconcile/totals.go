@@ -53,10 +53,10 @@ func (t *Totals) StandAll(currency string, state LabelState, labels Sum) {
 	sumAt(t.labels, labelsKey{currency, state}).addAll(labels)
 }
 
-// Find counts a finding.
+// Find counts a finding. A total of waiting labels counts as each of them.
 func (t *Totals) Find(f Finding) {
 	key := findingsKey{f.Kind, f.Severity, f.Difference.Currency}
-	sumAt(t.findings, key).add(f.Difference.Cents)
+	sumAt(t.findings, key).addAll(Sum{Count: f.Count(), Cents: f.Difference.Cents})
 }
 
 // Labels returns the totals of labels, sorted.

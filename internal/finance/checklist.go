@@ -65,7 +65,7 @@ func (c *closingCarrier) observe(f reconcile.Finding) {
 		}
 		c.missing[f.Account]++
 	case unbilled && f.Expected.Currency == "" && f.DisputeStatus() != reconcile.WrittenOff:
-		c.unpriced++
+		c.unpriced += int(f.Count())
 	}
 }
 

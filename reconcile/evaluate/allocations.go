@@ -26,7 +26,6 @@ const decidedKeys = `
 
 // stageDisputes reads the lines that people have disputed. It lists their numbers as shipments, which are never plain.
 func (e *evaluation) stageDisputes(ctx context.Context) error {
-	e.rules.Disputes = make(map[reconcile.LineKey]reconcile.ChargeDispute)
 	line := reconcile.LineKey{InvoiceKey: reconcile.InvoiceKey{Carrier: e.Carrier}}
 	var d reconcile.ChargeDispute
 	return e.each(ctx, `
@@ -49,12 +48,12 @@ func (e *evaluation) stageDisputes(ctx context.Context) error {
 
 // loadAllocations reads the stored allocations of the keys in scope.
 func (e *evaluation) loadAllocations(ctx context.Context) error {
-	inScope := `true`
-	if e.previous != nil {
-		inScope = `key = ANY (ARRAY(TABLE scope_keys))`
+	inScope, counts := `true`, `true`
+	if e.inRanges() { // A later allocation may concern a key that has not been read.
+		inScope, counts = `key = ANY (ARRAY(TABLE replaced_keys))`, `allocation_id <= @next_allocation`
 	}
-	const columns = `SELECT allocation_id, source_id, target_id, cents - tax_cents, tax_cents, fixed_by <> '', replaced_at_cents, key
-		FROM ` + record.Allocations + ` a`
+	columns := `SELECT allocation_id, source_id, target_id, cents - tax_cents, tax_cents, fixed_by <> '', replaced_at_cents, key
+		FROM (SELECT * FROM ` + record.Allocations + ` a WHERE ` + counts + `) AS a`
 	var all []reconcile.Allocation
 	var al reconcile.Allocation
 	var key string
@@ -80,16 +79,13 @@ func (e *evaluation) loadAllocations(ctx context.Context) error {
 	if err != nil {
 		return fmt.Errorf("reading allocations: %w", err)
 	}
-	return e.byHash(func(ctx context.Context) error {
-		if len(all) > 0 { // A credit stays listed once a person has allocated it.
-			e.rules.Allocations = reconcile.NewAllocations(all, nil)
-		}
-		var err error
-		if e.allocated, err = e.creditsOf(ctx, sources); len(all) > 0 {
-			e.rules.Allocations = reconcile.NewAllocations(all, e.allocated)
-		}
-		return err
-	})(ctx)
+	if len(all) > 0 { // A credit stays listed once a person has allocated it.
+		e.rules.Allocations = reconcile.NewAllocations(all, nil)
+	}
+	if e.allocated, err = e.creditsOf(ctx, sources); len(all) > 0 {
+		e.rules.Allocations = reconcile.NewAllocations(all, e.allocated)
+	}
+	return err
 }
 
 // creditsOf returns the credits under some keys, by id. They are needed before the matching, because a person
@@ -99,9 +95,9 @@ func (e *evaluation) creditsOf(ctx context.Context, keys []string) (map[string]r
 	if len(keys) == 0 {
 		return credits, nil
 	}
-	e.onlyKeys = keys
-	defer func() { e.onlyKeys = nil }()
-	for group, err := range e.groups(ctx) {
+	args := e.args()
+	args["keys"] = keys
+	for group, err := range e.groups(ctx, `shipment = ANY (@keys)`, args) {
 		if err != nil {
 			return nil, err
 		}
@@ -114,7 +110,7 @@ func (e *evaluation) creditsOf(ctx context.Context, keys []string) (map[string]r
 			}
 		}
 	}
-	return credits, e.exec(ctx, "reading allocated credits", `CLOSE lines; CLOSE labels`)
+	return credits, nil
 }
 
 // creditRows stages the credits, and what they settle, for saving.
@@ -179,7 +175,7 @@ func (e *evaluation) saveCredits(ctx context.Context) error {
 	}
 	inScope := `carrier = @carrier`
 	if e.previous != nil {
-		inScope += ` AND key = ANY (ARRAY(TABLE scope_keys))`
+		inScope += ` AND key = ANY (ARRAY(TABLE replaced_keys))`
 	}
 	return cmp.Or(e.credits.flush(ctx, e.tx, 0), e.exec(ctx, "saving credits",
 		`DELETE FROM invoice_credits WHERE `+inScope, `DELETE FROM applied_credits WHERE `+inScope,

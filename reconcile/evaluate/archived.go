@@ -28,8 +28,7 @@ func (e *evaluation) load(ctx context.Context, condition string, args ...any) er
 	if e.archived == nil {
 		return nil
 	}
-	// Only an incremental evaluation looks lines up by index.
-	if err := e.archived.Load(ctx, e.previous != nil, `f.carrier = ANY ($1) AND `+condition, append([]any{e.partners.Billers}, args...)...); err != nil {
+	if err := e.archived.Load(ctx, e.inRanges(), `f.carrier = ANY ($1) AND `+condition, append([]any{e.partners.Billers}, args...)...); err != nil {
 		return fmt.Errorf("reading archived invoice lines: %w", err)
 	}
 	return nil

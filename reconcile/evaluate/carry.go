@@ -60,13 +60,13 @@ func (e *evaluation) keepWriteOff(f reconcile.Finding) {
 	e.tally.addResult(f.GroupKey, bookedKey(bookedWriteOff, e.billOfFinding(f).id, f.ChargeKind, f.Shop), f.Hold()-f.Tax)
 }
 
-// markGrouped stores the outcome [grouped].
-func (e *evaluation) markGrouped(ctx context.Context) error {
+// markGrouped stores the outcome [grouped] for the keys that a query selects.
+func (e *evaluation) markGrouped(ctx context.Context, keys string) error {
 	if !e.tally.keeps {
 		return nil
 	}
 	return e.addResults(ctx, `
-		WITH added AS (INSERT INTO staged_results SELECT key, 0, '`+grouped+`', '', 1, 0 FROM staged_shipments RETURNING *)
+		WITH added AS (INSERT INTO staged_results SELECT key, 0, '`+grouped+`', '', 1, 0 FROM (`+keys+`) AS k RETURNING *)
 		SELECT bill_no, outcome, currency, count(*), 0 FROM added GROUP BY 1, 2, 3`)
 }
 
@@ -77,38 +77,56 @@ const formerlyPlainQuery = `
 		SELECT bill_no, key, sum(cents) AS cents, min(coalesce(nullif(ship_date, 0), invoice_date)) AS day
 		FROM staged_lines s
 		WHERE bill_no = ANY (@unchanged_bills) AND key <> ''
+			AND NOT EXISTS (SELECT FROM earlier_results r WHERE r.key = s.key AND outcome <> '` + unexpected + `')
 		GROUP BY 1, 2
-		HAVING NOT EXISTS (SELECT FROM reconcile_results r WHERE r.carrier = @carrier AND r.key = s.key AND outcome <> '` + unexpected + `' OFFSET 0)
 	), labelled AS (
 		SELECT bill_no, min(l.shop) AS shop, s.cents
-		FROM billed s JOIN scope_labels l ON ` + labelKey + ` = s.key AND s.day - (` + dayBeforePurchase + `) BETWEEN 1 - @early AND 1 + @late
-		GROUP BY bill_no, key, s.cents
+		FROM billed s JOIN scope_labels l ON l.key = s.key AND s.day - (` + dayBeforePurchase + `) BETWEEN 1 - @early AND 1 + @late
+		GROUP BY bill_no, s.key, s.cents
 		HAVING count(*) = 1
 	)
 	SELECT bill_no, shop, count(*), sum(cents) FROM labelled GROUP BY 1, 2`
 
-// dropFormerlyPlain takes the plain numbers that were examined again out of the checkpoint's totals.
-func (e *evaluation) dropFormerlyPlain(ctx context.Context) error {
-	var ids []int64
-	unchanged := make(map[int64]bool)
-	for _, b := range e.bills {
-		if !b.changed && b.Carrier == e.Carrier {
-			ids, unchanged[b.id] = append(ids, b.id), true
-		}
-	}
-	for _, r := range e.previous.Totals {
-		if strings.HasPrefix(r.Key.Outcome, bookedPlain+":") && !unchanged[r.Key.Bill] {
-			e.tally.add(r.Key, minus(reconcile.Sum{}, r.Sum))
-		}
+// subtractEarlier takes the stored results of the keys in scope out of the totals, and notes the numbers that were plain.
+func (e *evaluation) subtractEarlier(ctx context.Context) error {
+	if e.previous == nil {
+		return nil
 	}
 	var id int64
 	var shop string
 	var sum reconcile.Sum
 	args := e.args()
-	args["unchanged_bills"] = ids
-	return e.eachWith(ctx, formerlyPlainQuery, args, []any{&id, &shop, &sum.Count, &sum.Cents}, func() {
-		e.tally.add(bookedKey(bookedPlain, id, invoice.Freight, shop), minus(reconcile.Sum{}, sum))
+	args["unchanged_bills"] = e.billsWith(func(b *bill) bool { return !b.changed && b.Carrier == e.Carrier })
+	err := e.eachWith(ctx, formerlyPlainQuery, args, []any{&id, &shop, &sum.Count, &sum.Cents}, func() {
+		k := bookedKey(bookedPlain, id, invoice.Freight, shop)
+		e.formerlyPlain[k] = plus(e.formerlyPlain[k], sum)
 	})
+	if err != nil {
+		return fmt.Errorf("reading earlier costs: %w", err)
+	}
+	return e.addResults(ctx, `SELECT bill_no, outcome, currency, -sum(count), -sum(cents) FROM earlier_results GROUP BY 1, 2, 3`)
+}
+
+// carryTotals adds the checkpoint's totals, without the plain numbers that were examined again.
+func (e *evaluation) carryTotals(context.Context) error {
+	if e.previous == nil {
+		return nil
+	}
+	unchanged := func(k resultKey) bool {
+		b := e.billsByID[k.Bill]
+		return b != nil && !b.changed && b.Carrier == e.Carrier
+	}
+	for _, r := range e.previous.Totals {
+		if !strings.HasPrefix(r.Key.Outcome, bookedPlain+":") || unchanged(r.Key) {
+			e.tally.add(r.Key, r.Sum)
+		}
+	}
+	for k, sum := range e.formerlyPlain {
+		if unchanged(k) {
+			e.tally.add(k, minus(reconcile.Sum{}, sum))
+		}
+	}
+	return nil
 }
 
 // addBooked adds the totals of the books to the outcome: those of plain numbers, and those of keys that were not examined.

@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/internal/finance/ledger"
+	"waybill/internal/finance/ranges"
 	"waybill/reconcile"
 	"waybill/reconcile/invoice"
 	"waybill/test/testdb"
@@ -70,7 +71,7 @@ func (e *edges) requireSameBooks(after string, days ...invoice.Date) {
 
 // books returns every amount that a journal depends on, some days after the first invoice.
 func (e *edges) books(day invoice.Date, incremental bool) (map[string]int64, Outcome) {
-	ctx := e.t.Context()
+	ctx := ranges.WithRows(e.t.Context(), e.rangeRows)
 	s, err := Open(ctx, e.pool.Config().ConnConfig, DryRun)
 	require.NoError(e.t, err)
 	defer s.Close(ctx)
@@ -82,7 +83,12 @@ func (e *edges) books(day invoice.Date, incremental bool) (map[string]int64, Out
 		amounts[fmt.Sprintln(what, c.Canonical(), c.Shop, ledger.For(c.Kind))] += cents
 	}
 	outcome, err := s.Evaluate(ctx, r, func(f reconcile.Finding) error {
-		amounts["accrued "+f.ID], amounts["held "+f.ID] = f.Accrued(), f.Held()
+		if f.Kind == reconcile.Pending {
+			f.ID = fmt.Sprintln(f.Account, f.Shop, f.Expected.Currency, f.Why)
+			amounts["waiting "+f.ID] += f.Count()
+		}
+		amounts["accrued "+f.ID] += f.Accrued()
+		amounts["held "+f.ID] = f.Held()
 		if f.LabelID == "" {
 			f.Shop = ""
 		}

@@ -74,7 +74,7 @@ func (e *evaluation) audit() (all bool) {
 
 // changedCopies returns, in order, the copies of the changed invoices and the copies that no longer count.
 func (e *evaluation) changedCopies() (ids []int64) {
-	for id := range e.previous.Copies {
+	for id := range cmp.Or(e.previous, new(checkpoint)).Copies {
 		if e.next.Copies[id] == "" {
 			ids = append(ids, id)
 		}
@@ -88,8 +88,8 @@ func (e *evaluation) changedCopies() (ids []int64) {
 	return ids
 }
 
-// outdatedQuery finds the invoices whose lines are unchanged, but whose sums may not be. There are three causes: a label was recorded
-// after its charge, another invoice has regrouped parcels that share a surcharge, or a person has decided about an unknown fee.
+// outdatedQuery finds the invoices in scope whose lines are unchanged, but whose sums may not be. Either a label was recorded
+// after its charge, or another invoice has regrouped parcels that share a surcharge.
 const outdatedQuery = `
 	WITH earlier AS MATERIALIZED (
 		SELECT b.bill_no, reconcile_key(number) COLLATE "C" AS key, coalesce(s.ship_date - date '1970-01-01', b.invoice_date) AS day
@@ -103,34 +103,45 @@ const outdatedQuery = `
 			SELECT unnest(ARRAY[p.tracking_no, p.carrier_piece_id]) FROM label_pieces p WHERE p.label_id = l.label_id
 		) END) AS number, ` + dayBeforePurchase + ` AS day
 		FROM scope_labels l
-		LEFT JOIN (
-			SELECT DISTINCT intent_id FROM carrier_calls WHERE call_id > @last_call AND kind <> 'void' AND NOT starts_with(outcome, 'void')
-		) AS c USING (intent_id)
-		WHERE l.bought_at >= @watermark OR c.intent_id IS NOT NULL
+		WHERE EXISTS (TABLE earlier) AND (l.bought_at >= @watermark OR EXISTS (
+			SELECT FROM carrier_calls c
+			WHERE c.intent_id = l.intent_id AND call_id > @last_call AND kind <> 'void' AND NOT starts_with(outcome, 'void') OFFSET 0
+		))
 	), linked AS (
 		SELECT unnest(ARRAY[tracking_no, master_no, original_no]) AS number FROM scope_lines
 		WHERE (master_no NOT IN ('', tracking_no) OR original_no NOT IN ('', tracking_no)) AND invoice_id = ANY (@changed_copies)
 	)
 	SELECT bill_no FROM earlier s JOIN recorded l ON reconcile_key(l.number) = s.key AND l.day - s.day <= @early
 	UNION
-	SELECT bill_no FROM earlier s JOIN linked l ON reconcile_key(l.number) = s.key WHERE bill_no = ANY (@surcharged_bills)
-	UNION
-	SELECT bill_no FROM staged_bills JOIN findings f USING (invoice_no)
-	WHERE f.key = '' AND f.kind = 'unknown_charge' AND f.carrier = ANY (@billers)
-		AND (SELECT max(changed_at) FROM finding_changes c WHERE c.finding_id = f.finding_id) >= @watermark`
+	SELECT bill_no FROM earlier s JOIN linked l ON reconcile_key(l.number) = s.key WHERE bill_no = ANY (@surcharged_bills)`
 
-// markOutdated marks the invoices of [outdatedQuery] as changed, and returns their copies.
-func (e *evaluation) markOutdated(ctx context.Context) (copies []int64, err error) {
-	args := e.args()
-	args["changed_copies"] = append([]int64{}, e.changedCopies()...) // Nil would be NULL.
-	args["surcharged_bills"] = slices.Collect(maps.Keys(e.previous.Surcharged))
+// decidedFeesQuery finds the invoices whose sums are outdated because a person has decided about an unknown fee.
+const decidedFeesQuery = `
+	SELECT bill_no FROM staged_bills JOIN scope_findings f USING (invoice_no)
+	WHERE f.key = '' AND f.kind = 'unknown_charge' AND (SELECT max(changed_at) FROM finding_changes c WHERE c.finding_id = f.finding_id) >= @watermark`
+
+// findOutdated returns a step that adds the invoices of [outdatedQuery] to a set.
+func (e *evaluation) findOutdated(changedCopies []int64, outdated map[int64]bool) step {
+	return e.byHash(func(ctx context.Context) error {
+		if e.previous == nil {
+			return nil
+		}
+		var id int64
+		args := e.args()
+		args["changed_copies"] = append([]int64{}, changedCopies...) // Nil would be NULL.
+		args["surcharged_bills"] = slices.Collect(maps.Keys(e.previous.Surcharged))
+		if err := e.eachWith(ctx, outdatedQuery, args, []any{&id}, func() { outdated[id] = true }); err != nil {
+			return fmt.Errorf("looking for outdated sums: %w", err)
+		}
+		return nil
+	})
+}
+
+// markOutdated marks some invoices and those of [decidedFeesQuery] as changed. It returns the copies of those that were not.
+func (e *evaluation) markOutdated(ctx context.Context, outdated map[int64]bool) (copies []int64, err error) {
 	var id int64
-	outdated := make(map[int64]bool)
-	err = e.byHash(func(ctx context.Context) error {
-		return e.eachWith(ctx, outdatedQuery, args, []any{&id}, func() { outdated[id] = true })
-	})(ctx)
-	if err != nil {
-		return nil, fmt.Errorf("looking for outdated sums: %w", err)
+	if err := e.each(ctx, decidedFeesQuery, []any{&id}, func() { outdated[id] = true }); err != nil {
+		return nil, fmt.Errorf("looking for decided fees: %w", err)
 	}
 	for _, b := range e.bills {
 		if outdated[b.id] && !b.changed {

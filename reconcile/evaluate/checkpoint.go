@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"waybill/reconcile"
+	"waybill/reconcile/invoice"
 )
 
 // checkpoint lets the next evaluation skip what has not changed.
@@ -27,6 +28,11 @@ type checkpoint struct {
 	// Bought sums the labels before Watermark by currency. Totals sums reconcile_results.
 	Bought map[string]reconcile.Sum
 	Totals []result
+	// Waiting sums the labels that only wait for their invoice. Those from before GraceStart are overdue, and are not included.
+	// Unused return labels have a day that is no earlier than OldReturns.
+	Waiting    []waitingSum
+	GraceStart time.Time
+	OldReturns invoice.Date
 	// Sums has the tax and fees of each invoice, by bill number.
 	Sums map[int64]reconcile.InvoiceSums
 	// Volumes has the number and the price of the labels whose freight each invoice bills, by bill number.
@@ -40,9 +46,11 @@ type checkpoint struct {
 
 const (
 	// checkpointVersion must be raised when the matching rules change.
-	checkpointVersion = 14
+	checkpointVersion = 15
 	// commitLag is far longer than a purchase or void takes to commit after its timestamp.
 	commitLag = time.Hour
+	// refreshLag is the age from which a refresh examines purchases itself. A nightly run normally comes first.
+	refreshLag = 26 * time.Hour
 )
 
 // resume loads the checkpoint if it is usable, and starts the next. Only the books can resume from the checkpoint of a later day.
@@ -54,7 +62,8 @@ func (e *evaluation) resume(ctx context.Context) error {
 		Watermark: slices.MinFunc([]time.Time{e.end, e.now.Add(-commitLag)}, time.Time.Compare),
 	}
 	e.tally = tally{sums: make(map[resultKey]reconcile.Sum), keeps: e.Incremental && e.saves, listsParcels: e.saves}
-	if !e.Incremental {
+	e.bought, e.formerlyPlain = make(map[string]reconcile.Sum), make(map[resultKey]reconcile.Sum)
+	if !e.Incremental && !e.saves {
 		return nil
 	}
 	var c *checkpoint
@@ -66,12 +75,34 @@ func (e *evaluation) resume(ctx context.Context) error {
 					-- Labels that changed since the checkpoint are found by their time, which the archive does not index.
 					AND (least((checkpoint ->> 'Watermark')::timestamptz, $3) <= (SELECT max(newest) FROM archive_files)) IS NOT TRUE
 			),
-			coalesce((SELECT call_id FROM carrier_calls WHERE recorded_at < $3 ORDER BY call_id DESC LIMIT 1), 0),
+			coalesce((SELECT run FROM reconcile_checkpoints WHERE carrier = $1), 0),
 			(SELECT coalesce(max(allocation_id), 0) FROM allocations)`,
-		e.Carrier, e.Settings, e.next.Watermark).Scan(&c, &e.next.LastCall, &e.next.LastAllocation)
-	if c != nil && c.Version == checkpointVersion && c.Partners == e.next.Partners && (e.Books || !c.Watermark.After(e.next.Watermark)) {
-		e.previous, e.next.FullAt, e.next.Audited = c, c.FullAt, c.Audited
+		e.Carrier, e.Settings, e.next.Watermark).Scan(&c, &e.run, &e.next.LastAllocation)
+	if err != nil || !e.Incremental {
+		return err
+	}
+	if c != nil && c.Version == checkpointVersion && c.Partners == e.next.Partners && c.knowsWaitingOn(e.AsOf) &&
+		(e.Books || !c.Watermark.After(e.next.Watermark)) {
+		e.previous, e.next.FullAt, e.next.Audited, e.next.LastCall = c, c.FullAt, c.Audited, c.LastCall
 		maps.Copy(e.next.Bought, c.Bought)
 	}
-	return err
+	return nil
 }
+
+// advanceWatermark decides how far this evaluation accounts for purchases and calls.
+func (e *evaluation) advanceWatermark(ctx context.Context) error {
+	if e.refresh && e.previous != nil {
+		e.next.Watermark = later(e.previous.Watermark, slices.MinFunc([]time.Time{e.end, e.now.Add(-refreshLag)}, time.Time.Compare))
+		e.until = later(e.next.Watermark, e.firstGraceDay().Start(e.rules.Zone))
+	} else {
+		e.until = later(e.now, e.end)
+	}
+	if !e.tally.keeps || e.previous != nil && e.next.Watermark.Equal(e.previous.Watermark) {
+		return nil
+	}
+	return e.tx.QueryRow(ctx, `
+		SELECT coalesce((SELECT call_id FROM carrier_calls WHERE call_id > $2 AND recorded_at < $1 ORDER BY call_id DESC LIMIT 1), $2)`,
+		e.next.Watermark, e.next.LastCall).Scan(&e.next.LastCall)
+}
+
+func later(a, b time.Time) time.Time { return slices.MaxFunc([]time.Time{a, b}, time.Time.Compare) }

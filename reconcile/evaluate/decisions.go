@@ -29,7 +29,7 @@ const withheldFromPaid = `f.withheld_from_paid AND (
 // decisionsQuery reads the decided findings in scope. An unknown_charge finding also stays while another finding of its parcel
 // is decided, because its line would otherwise change that finding's amount. A disputed charge has its own record.
 var decisionsQuery = `
-	WITH examined AS NOT MATERIALIZED (SELECT * FROM findings WHERE carrier = ANY (@billers) AND ` + isExamined + `)
+	WITH examined AS NOT MATERIALIZED (SELECT * FROM scope_findings WHERE carrier = ANY (@billers))
 	SELECT ` + record.StoredColumns + `
 	FROM examined f
 	WHERE ` + isDecided + ` OR ` + withheldFromPaid + ` OR kind = 'unknown_charge' AND tracking_no <> '' AND (state <> 'cleared' OR credited_cents > 0)
@@ -38,7 +38,13 @@ var decisionsQuery = `
 // loadDecisions tells the rules which findings must stay as they are, and which held amounts people have approved.
 func (e *evaluation) loadDecisions(ctx context.Context) error {
 	e.rules.Approvals, e.rules.Decided, e.rules.Stored = make(map[string]reconcile.Stake), make(map[string]bool), make(map[string]int64)
-	for s, err := range stream(ctx, e, "decisions", decisionsQuery, record.ScanStored) {
+	if e.inRanges() {
+		e.findings.source = examinedFirst
+		if err := e.analyze("scope_findings")(ctx); err != nil {
+			return err
+		}
+	}
+	for s, err := range stream(ctx, e, "decisions", decisionsQuery, e.args(), record.ScanStored) {
 		if err != nil {
 			return err
 		}
@@ -53,7 +59,7 @@ func (e *evaluation) loadDecisions(ctx context.Context) error {
 	var id string
 	var cents int64
 	return e.each(ctx, `
-		SELECT finding_id, difference_cents FROM findings WHERE carrier = @carrier AND key = '' AND kind = 'small_differences' AND state IN ('new', 'open')`,
+		SELECT finding_id, difference_cents FROM scope_findings WHERE carrier = @carrier AND key = '' AND kind = 'small_differences' AND state IN ('new', 'open')`,
 		[]any{&id, &cents}, func() { e.rules.Stored[id] = cents })
 }
 
@@ -84,7 +90,7 @@ func (e *evaluation) reviewBatch(ctx context.Context, ids []string) error {
 	if err != nil {
 		return err
 	}
-	stored, err := storedFindings(ctx, e.tx, ids)
+	stored, err := storedFindings(ctx, e.tx, `findings`, ids)
 	for _, f := range changed {
 		switch was := stored[f.ID]; {
 		case f.Settled:

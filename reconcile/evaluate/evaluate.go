@@ -11,7 +11,9 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/internal/finance/caveat"
+	"waybill/internal/finance/ranges"
 	"waybill/internal/operations/archive"
+	"waybill/internal/platform/dbconn"
 	"waybill/outbox"
 	"waybill/reconcile"
 	"waybill/reconcile/internal/record"
@@ -35,6 +37,7 @@ type Request struct {
 	OnlyFiles bool
 	// Incremental examines only what changed since the last incremental evaluation. The totals of invoices and labels are
 	// those of a full one. Informational findings are not repeated, and of the acknowledged ones only the latest are.
+	// The labels that wait for their invoice are reported as totals.
 	Incremental bool
 	// Settle, if set, is called for each in-doubt intent that an invoice proves was bought.
 	Settle func(context.Context, outbox.Settlement) error
@@ -51,6 +54,10 @@ type Request struct {
 	saved *savedSettings
 	// withoutShortcut passes plain numbers to the rules too. Tests compare both ways.
 	withoutShortcut bool
+	// refresh leaves the last day's purchases to the nightly run, because a person is waiting. Its totals of labels are incomplete.
+	refresh bool
+	// afterCommit is called between two transactions. Only tests set it.
+	afterCommit func() error
 }
 
 // Outcome is the result of an evaluation, besides its findings.
@@ -71,16 +78,26 @@ type Outcome struct {
 	unallocated map[string]caveat.Credit
 }
 
-// evaluation is the state of one pass over a snapshot.
+// evaluation is the state of one evaluation.
 type evaluation struct {
 	Request
 	Outcome
-	tx    pgx.Tx
+	// tx stands for a series of transactions; see [evaluation.commit]. committed is true once one of them has ended, and
+	// writing once they store the result. handled counts the rows of the current one, up to rangeRows.
+	tx                 pgx.Tx
+	committed, writing bool
+	handled, rangeRows int64
+	locks              *dbconn.Locks
+	// tables has the temporary tables that [evaluation.extend] has created.
+	tables map[string]bool
+
 	rules reconcile.Rules
 	// now is the database's time.
 	now time.Time
 	// begin and end bound the purchase times of the labels that must be billed.
 	begin, end time.Time
+	// until bounds the purchase times of the new labels that are examined.
+	until time.Time
 	// latest is the latest day that has been evaluated, including this one.
 	latest invoice.Date
 	// isolated is true if stored invoices are ignored.
@@ -94,23 +111,34 @@ type evaluation struct {
 	// tolerances has the tolerances of the other partners that have set any.
 	tolerances map[string]map[invoice.Kind]reconcile.Tolerance
 
+	// accounts has the partners' account numbers.
+	accounts []string
+
 	// own has those of the resolved invoices that are stored under the account.
-	own      []*reconcile.Version
-	copies   []*reconcile.Copy
-	resolved reconcile.Resolution
-	bills    map[reconcile.InvoiceKey]*bill
+	own       []*reconcile.Version
+	copies    []*reconcile.Copy
+	resolved  reconcile.Resolution
+	bills     map[reconcile.InvoiceKey]*bill
+	billsByID map[int64]*bill
 
 	// previous is the checkpoint to resume from, or nil to examine everything.
 	previous *checkpoint
 	next     checkpoint
+	// run is the number of the latest run whose results are published.
+	run      int64
 	tally    tally
+	waiting  waiting
 	findings tracker
 	credits  creditRows
 	// allocated has the credits that people have allocated, by id. creditShops has the shops of their labels.
 	allocated   map[string]reconcile.Credit
 	creditShops map[string]string
-	// onlyKeys, if set, limits [evaluation.groups] to the groups with these keys.
-	onlyKeys []string
+	// bought sums the labels that the checkpoint does not count yet, by currency.
+	bought map[string]reconcile.Sum
+	// formerlyPlain sums the numbers that were plain at the checkpoint and have been examined again.
+	formerlyPlain map[resultKey]reconcile.Sum
+	// settled has the findings about the intents that invoices have settled.
+	settled []reconcile.Finding
 }
 
 // Evaluate passes every finding to emit and, in mode [Keep], saves the result. In mode [DryRun] it
@@ -145,15 +173,16 @@ func (s *Session) evaluate(ctx context.Context, r Request, emit func(reconcile.F
 	defer e.rollback(ctx)
 	defer e.Progress.End()
 	steps := []step{
-		e.show("selecting lines and labels"), e.checkInputs, e.stage, e.loadDecisions,
-		e.show("comparing prices"), e.byHash(e.stageDisputes, e.sumInvoices, e.matchPlain), e.markGrouped, e.loadAllocations,
-		e.show("matching"), e.byHash(e.matchRest),
+		e.show("selecting lines and labels"), e.prepare, e.listDoubts,
+		e.show("comparing prices"), e.compare, e.finishSums, e.analyze("rest_lines (shipment), rest_labels (shipment)"),
+		e.loadDecisions, e.loadAllocations,
+		e.show("matching"), e.matchRest,
 		e.show("adding up"), e.total, e.addBooked, e.addCreditsToPayables, e.checkAccounts,
 	}
 	if !r.Books {
-		steps = append(steps, e.show("checking purchases"), e.checkRecords, e.byHash(e.checkDoubts), e.carryPurged)
+		steps = append(steps, e.show("checking purchases"), e.checkRecords, e.checkDoubts, e.carryPurged)
 	}
-	err = inOrder(ctx, append(steps, e.findings.flush)...)
+	err = inOrder(ctx, append(steps, e.reportWaiting, e.findings.flush)...)
 	for _, costs := range []map[Cost]int64{e.Costs, e.Credited, e.Recorded} {
 		maps.DeleteFunc(costs, func(c Cost, _ int64) bool { return c.Carrier != e.Carrier })
 	}
@@ -163,9 +192,26 @@ func (s *Session) evaluate(ctx context.Context, r Request, emit func(reconcile.F
 		e.Credited = nil
 	}
 	if err == nil && e.saves {
-		err = s.saveAfter(ctx, e.tx, e.save)
+		err = inOrder(ctx, e.show("saving"), e.save)
+	}
+	if err == nil && e.saves {
+		e.finish(ctx, s.shared)
 	}
 	return e.Outcome, err
+}
+
+// prepare resolves the invoices, and decides which of them to examine.
+func (e *evaluation) prepare(ctx context.Context) error {
+	return inOrder(ctx, e.checkInputs, e.stageBills, e.selectBills, e.advanceWatermark, e.resumeWaiting, e.createScope)
+}
+
+// compare matches the plain numbers and sums the waiting labels. It sets the other lines and labels aside, because the rules
+// need the sums of whole invoices.
+func (e *evaluation) compare(ctx context.Context) error {
+	e.rules.Disputes = make(map[reconcile.LineKey]reconcile.ChargeDispute)
+	return e.overScope(ctx, e.byHash(
+		e.stageLines, e.stageDisputes, e.addSums, e.matchPlain, e.sumWaiting, e.setAside,
+		e.subtractEarlier, e.countBought, e.noteRecords))
 }
 
 func (s *Session) begin(ctx context.Context, r Request, emit func(reconcile.Finding) error) (*evaluation, error) {
@@ -175,6 +221,7 @@ func (s *Session) begin(ctx context.Context, r Request, emit func(reconcile.Find
 	}
 	r.Progress = cmp.Or(r.Progress, new(report.Progress))
 	e := &evaluation{Request: r, rules: rules, isolated: s.mode == Isolated, end: (r.AsOf + 1).Start(rules.Zone)}
+	e.locks, e.tables, e.rangeRows = s.locks, make(map[string]bool), ranges.Rows(ctx)
 	e.Costs, e.Credited, e.Recorded, e.WrittenOff = make(map[Cost]int64), make(map[Cost]int64), make(map[Cost]int64), make(map[Cost]int64)
 	if r.Since != 0 {
 		e.begin = r.Since.Start(rules.Zone)
@@ -192,7 +239,7 @@ func (s *Session) begin(ctx context.Context, r Request, emit func(reconcile.Find
 	e.unallocated, e.creditShops = make(map[string]caveat.Credit), make(map[string]string)
 	e.credits.unapplied = make(map[int64]reconcile.Allocation)
 	e.findings = tracker{
-		tx: e.tx, carrier: r.Carrier, asOf: r.AsOf, stateless: s.mode == Isolated, unreliable: make(map[reconcile.InvoiceKey]bool),
+		tx: e.tx, source: `findings`, carrier: r.Carrier, asOf: r.AsOf, stateless: s.mode == Isolated, unreliable: make(map[reconcile.InvoiceKey]bool),
 		emit: func(f reconcile.Finding) error {
 			e.keepWriteOff(f)
 			return emit(f)
@@ -211,7 +258,14 @@ func (s *Session) begin(ctx context.Context, r Request, emit func(reconcile.Find
 	return e, nil
 }
 
-func (e *evaluation) rollback(ctx context.Context) { _ = e.tx.Rollback(context.WithoutCancel(ctx)) }
+func (e *evaluation) rollback(ctx context.Context) {
+	ctx = context.WithoutCancel(ctx)
+	if e.committed {
+		// The tables were committed, so a rollback alone would leave them to the session's next client.
+		_, _ = e.tx.Exec(ctx, `ROLLBACK; DISCARD TEMP`)
+	}
+	_ = e.tx.Rollback(ctx)
+}
 
 func (e *evaluation) find(ctx context.Context, findings ...reconcile.Finding) error {
 	for _, f := range findings {

@@ -2,7 +2,6 @@ package evaluate
 
 import (
 	"context"
-	"crypto/sha256"
 	"fmt"
 	"slices"
 
@@ -112,65 +111,6 @@ func (e *evaluation) preferPaid(ctx context.Context) error {
 			e.copies[at].Preferred = paid
 		}
 	})
-}
-
-// mergeQuery finds the rows that several copies share, unless that is cached. A feed's row is
-// identified by its transaction id, and the largest amount wins, so that a completed payment
-// replaces a pending one. An invoice's row is identified by its content. Equal rows within one
-// copy are numbered and all count.
-const mergeQuery = `
-	WITH source_rows AS (
-		SELECT invoice_id, row_no, count(*) AS lines, sum(cents) AS cents, max(tracking_no) AS tracking_no,
-			count(*) FILTER (WHERE informative) AS informative_lines,
-			coalesce(sum(cents) FILTER (WHERE informative), 0) AS informative_cents,
-			CASE WHEN $3 THEN min(reconcile_key(line_no))
-			ELSE sum(hashtextextended(concat_ws(' ', reconcile_key(tracking_no), reconcile_key(line_no), cents), 0))::text
-			END COLLATE "C" AS identity
-		FROM {lines} AS s
-		WHERE invoice_id = ANY ($2) AND NOT EXISTS (SELECT FROM reconcile_merges WHERE merge_key = $1)
-		GROUP BY invoice_id, row_no
-	), parcel_rows AS (
-		-- A transaction for several parcels has a row for each.
-		SELECT *, CASE WHEN min(nullif(tracking_no, '')) OVER same <> max(tracking_no) OVER same THEN reconcile_key(tracking_no) END AS parcel
-		FROM source_rows WINDOW same AS (PARTITION BY identity)
-	), ranked AS (
-		SELECT *, (row_number() OVER same = 1)::integer AS counts, cents NOT IN (0, lag(cents, 1, cents) OVER same) AS conflict
-		FROM (SELECT *, row_number() OVER (PARTITION BY identity, parcel, invoice_id ORDER BY abs(cents) DESC, row_no) AS nth FROM parcel_rows) AS r
-		WINDOW same AS (
-			PARTITION BY identity, parcel, nth
-			ORDER BY abs(cents) DESC, cents DESC, lines DESC, tracking_no DESC,
-				CASE WHEN $3 THEN invoice_id ELSE array_position($2, invoice_id) END
-		)
-	), added AS (
-		INSERT INTO reconcile_merges
-		SELECT $1, invoice_id, array_agg(row_no) FILTER (WHERE counts = 0), sum(counts * (lines - informative_lines)),
-			sum(counts * (cents - informative_cents)), sum(counts * informative_lines), sum(counts * informative_cents),
-			count(*) FILTER (WHERE conflict)
-		FROM ranked GROUP BY invoice_id
-		RETURNING *
-	)
-	SELECT sum(lines), sum(cents), sum(informative_lines), sum(informative_cents), sum(conflicts)
-	FROM (TABLE added UNION ALL SELECT * FROM reconcile_merges WHERE merge_key = $1) AS parts`
-
-func (e *evaluation) merge(ctx context.Context, parts []*reconcile.Copy) (u reconcile.Union, err error) {
-	key, ids := mergeKey(parts)
-	if err := e.load(ctx, `f.invoice_ids && $2::bigint[] AND NOT EXISTS (SELECT FROM reconcile_merges WHERE merge_key = $3)`, ids, key); err != nil {
-		return u, err
-	}
-	err = e.tx.QueryRow(ctx, e.withLines(mergeQuery), key, ids, parts[0].Origin != "").Scan(
-		&u.Lines.Count, &u.Lines.Cents, &u.Informative.Count, &u.Informative.Cents, &u.Conflicts)
-	if err != nil {
-		return u, fmt.Errorf("merging the copies of invoice %s: %w", parts[0].InvoiceNo, err)
-	}
-	return u, nil
-}
-
-// mergeKey names a list of copies. Copies never change, so a cached merge stays valid.
-func mergeKey(parts []*reconcile.Copy) (key string, ids []int64) {
-	for _, p := range parts {
-		ids = append(ids, p.ID)
-	}
-	return fmt.Sprintf("%.12x", sha256.Sum256(fmt.Append(nil, ids))), ids
 }
 
 // checkAccounts reports accounts that are not in the rules, and invoices that are overdue.

@@ -3,9 +3,12 @@ package evaluate
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"iter"
 	"slices"
 	"time"
+
+	"github.com/jackc/pgx/v5"
 
 	"waybill/internal/platform/columns"
 	"waybill/reconcile"
@@ -23,9 +26,37 @@ const risked = `EXISTS (
 		)
 )`
 
-// charges reads the lines that are not plain, in group order, each with the intent that its
-// reference names. That intent may have failed over to another carrier since.
-func (e *evaluation) charges(ctx context.Context) iter.Seq2[reconcile.Charge, error] {
+// restLinesQuery selects the lines that are not plain, each with the intent that its reference names. That intent may have
+// failed over to another carrier since.
+const restLinesQuery = `
+	SELECT s.*, coalesce(sh.shipment, key) AS shipment, i.intent_id, i.order_id, i.order_text, i.shop, i.parcel_no, i.label_version,
+		i.caller_id, i.labelled, i.risked
+	FROM (SELECT s.* FROM staged_lines s JOIN staged_numbers n USING (key) WHERE NOT n.plain OFFSET 0) AS s
+	LEFT JOIN staged_shipments sh USING (key)
+	LEFT JOIN LATERAL (
+		SELECT *, (SELECT true FROM all_labels l WHERE l.intent_id = i.intent_id AND l.lost_no = 0) AS labelled, ` + risked + ` AS risked
+		FROM all_intents i WHERE s.reference <> '' AND i.reference = s.reference LIMIT 1
+	) AS i ON true`
+
+// restLabelsQuery selects the labels that are neither plain nor part of a sum.
+const restLabelsQuery = `
+	SELECT l.*, coalesce(sh.shipment, key) AS shipment
+	FROM scope_labels l LEFT JOIN staged_numbers n USING (key) LEFT JOIN staged_shipments sh USING (key)
+	WHERE l.carrier = ANY (@partners) AND coalesce(NOT n.plain, l.carrier = @carrier AND ` + mustBeBilled + `)
+		AND NOT EXISTS (SELECT FROM waiting_labels w WHERE w.label_id = l.label_id AND w.waits)`
+
+// setAside keeps the lines and labels in scope that the rules must judge, in rest_lines and rest_labels.
+func (e *evaluation) setAside(ctx context.Context) error {
+	first := !e.tables["rest_lines"]
+	err := inOrder(ctx, e.extend("rest_lines", restLinesQuery), e.extend("rest_labels", restLabelsQuery))
+	if err == nil && first && e.inRanges() {
+		err = e.exec(ctx, "indexing the lines to judge", `CREATE INDEX ON rest_lines (shipment); CREATE INDEX ON rest_labels (shipment)`)
+	}
+	return err
+}
+
+// charges reads the lines that were set aside and meet a condition, in group order.
+func (e *evaluation) charges(ctx context.Context, where string, args pgx.NamedArgs) iter.Seq2[reconcile.Charge, error] {
 	var row reconcile.Charge
 	var hint reconcile.Hint
 	selected := columns.List{
@@ -48,29 +79,24 @@ func (e *evaluation) charges(ctx context.Context) iter.Seq2[reconcile.Charge, er
 		columns.Read("s.currency", &row.Amount.Currency),
 		columns.Read("s.origin", &row.Origin),
 		columns.Read("CASE s.origin WHEN 'undated_feed' THEN s.received ELSE 0 END", &row.Received),
-		columns.Read("coalesce(sh.shipment, key) AS shipment", &row.Shipment),
-		columns.Read("coalesce(i.intent_id::text, '')", &hint.IntentID),
-		columns.Read("coalesce(i.order_id, 0)", &hint.OrderID),
-		columns.Read("coalesce(i.order_text, '')", &hint.OrderText),
-		columns.Read("coalesce(i.shop, '')", &hint.Shop),
-		columns.Read("coalesce(i.parcel_no, 0)", &hint.ParcelNo),
-		columns.Read("coalesce(i.label_version, 0)", &hint.LabelVersion),
-		columns.Read("coalesce(i.caller_id, '')", &hint.CallerID),
-		columns.Read("i.labelled IS TRUE", &hint.Labelled),
-		columns.Read(risked, &hint.Risked),
+		columns.Read("s.shipment", &row.Shipment),
+		columns.Read("coalesce(s.intent_id::text, '')", &hint.IntentID),
+		columns.Read("coalesce(s.order_id, 0)", &hint.OrderID),
+		columns.Read("coalesce(s.order_text, '')", &hint.OrderText),
+		columns.Read("coalesce(s.shop, '')", &hint.Shop),
+		columns.Read("coalesce(s.parcel_no, 0)", &hint.ParcelNo),
+		columns.Read("coalesce(s.label_version, 0)", &hint.LabelVersion),
+		columns.Read("coalesce(s.caller_id, '')", &hint.CallerID),
+		columns.Read("s.labelled IS TRUE", &hint.Labelled),
+		columns.Read("s.risked IS TRUE", &hint.Risked),
 	}
 	return stream(ctx, e, "lines", `
 		SELECT `+selected.SQL()+`
-		FROM (SELECT s.* FROM staged_lines s JOIN staged_numbers n USING (key) WHERE NOT n.plain OFFSET 0) AS s
-		LEFT JOIN staged_shipments sh USING (key)
-		LEFT JOIN LATERAL (
-			SELECT *, (SELECT true FROM all_labels l WHERE l.intent_id = i.intent_id AND l.lost_no = 0) AS labelled
-			FROM all_intents i WHERE s.reference <> '' AND i.reference = s.reference LIMIT 1
-		) AS i ON true
-		WHERE `+e.among(`coalesce(sh.shipment, key)`)+`
+		FROM rest_lines s
+		WHERE `+where+`
 		ORDER BY shipment, CASE key WHEN '' THEN reconcile_key(s.account) END COLLATE "C",
 			s.account COLLATE "C", s.invoice_no COLLATE "C", s.line_no COLLATE "C", s.carrier COLLATE "C", s.part_no, s.row_no,
-			s.kind IN ('invoice_level', 'tax'), abs(s.cents) DESC, s.kind, s.charge_text COLLATE "C"`,
+			s.kind IN ('invoice_level', 'tax'), abs(s.cents) DESC, s.kind, s.charge_text COLLATE "C"`, args,
 		scanThen(selected, func() reconcile.Charge {
 			c := row
 			if hint.IntentID != "" {
@@ -86,12 +112,12 @@ func (e *evaluation) charges(ctx context.Context) iter.Seq2[reconcile.Charge, er
 // mustBeBilled is true of a label "l" that is expected on an invoice. Others count only if billed.
 const mustBeBilled = `(l.bought_at >= @begin AND l.bought_at < @end AND NOT l.test_mode AND NOT l.other_payer)`
 
-// labelsToBill reads the labels that are not plain, in group order, as they were on the as-of day.
-func (e *evaluation) labelsToBill(ctx context.Context) iter.Seq2[reconcile.Label, error] {
+// labelsToBill reads the labels that were set aside and meet a condition, in group order, as they were on the as-of day.
+func (e *evaluation) labelsToBill(ctx context.Context, where string, args pgx.NamedArgs) iter.Seq2[reconcile.Label, error] {
 	var l reconcile.Label
 	selected := append(labelColumns(&l),
 		columns.Read(labelNumber, &l.TrackingNo), // It replaces the number that labelColumns has read.
-		columns.Read(`coalesce(sh.shipment, `+labelKey+`) COLLATE "C" AS shipment`, &l.Shipment),
+		columns.Read("l.shipment", &l.Shipment),
 		columns.Read("l.billed_on_use", &l.BilledOnUse),
 		columns.Read("(l.carrier = ANY (@resellers)) IS TRUE", &l.Resold),
 		columns.Read("l.other_payer", &l.OtherPayer),
@@ -104,12 +130,9 @@ func (e *evaluation) labelsToBill(ctx context.Context) iter.Seq2[reconcile.Label
 		columns.Read("(l.void_scanned_at < @end) IS TRUE", &l.Scanned))
 	return stream(ctx, e, "labels", `
 		SELECT `+selected.SQL()+`
-		FROM scope_labels l
-		LEFT JOIN staged_numbers n ON n.key = `+labelKey+`
-		LEFT JOIN staged_shipments sh ON sh.key = n.key
-		WHERE l.carrier = ANY (@partners) AND coalesce(NOT n.plain, l.carrier = @carrier AND `+mustBeBilled+`)
-			AND `+e.among(`coalesce(sh.shipment, `+labelKey+`)`)+`
-		ORDER BY shipment, l.bought_at, l.label_id`,
+		FROM rest_labels l
+		WHERE `+where+`
+		ORDER BY shipment, l.bought_at, l.label_id`, args,
 		scanThen(selected, func() reconcile.Label {
 			if !l.VoidedAt.Before(e.end) {
 				l.VoidedAt = time.Time{}
@@ -118,26 +141,39 @@ func (e *evaluation) labelsToBill(ctx context.Context) iter.Seq2[reconcile.Label
 		}))
 }
 
-// among returns the condition that a group's key is selected.
-func (e *evaluation) among(key string) string {
-	if e.onlyKeys == nil {
-		return `true`
-	}
-	return key + ` = ANY (@only_keys)`
+// groups reads the lines and labels whose shipment meets a condition, in the groups that are judged together.
+func (e *evaluation) groups(ctx context.Context, where string, args pgx.NamedArgs) iter.Seq2[reconcile.Group, error] {
+	return byAccount(reconcile.Groups(e.charges(ctx, where, args), e.labelsToBill(ctx, where, args)))
 }
 
-// groups reads the lines and labels that are not plain, in the groups that are judged together.
-func (e *evaluation) groups(ctx context.Context) iter.Seq2[reconcile.Group, error] {
-	return byAccount(reconcile.Groups(e.charges(ctx), e.labelsToBill(ctx)))
-}
+// rangeEndQuery finds the shipment with which the next range begins, or NULL.
+const rangeEndQuery = `
+	SELECT least(
+		(SELECT shipment FROM rest_lines WHERE shipment > @from ORDER BY shipment OFFSET @range_rows LIMIT 1),
+		(SELECT shipment FROM rest_labels WHERE shipment > @from ORDER BY shipment OFFSET @range_rows LIMIT 1))`
 
-// matchRest applies the rules to every group of lines and labels that is not plain.
+// matchRest applies the rules to every group that was set aside, range by range.
 func (e *evaluation) matchRest(ctx context.Context) error {
-	for group, err := range e.groups(ctx) {
-		if err == nil {
-			err = e.match(ctx, group)
+	for from := new(""); from != nil; {
+		args, where := e.args(), `shipment >= @from`
+		args["from"], from = *from, nil
+		if e.inRanges() {
+			if err := e.tx.QueryRow(ctx, rangeEndQuery, args).Scan(&from); err != nil {
+				return fmt.Errorf("dividing the lines to judge: %w", err)
+			}
 		}
-		if err != nil {
+		if args["to"] = from; from != nil {
+			where += ` AND shipment < @to`
+		}
+		for group, err := range e.groups(ctx, where, args) {
+			if err == nil {
+				err = e.match(ctx, group)
+			}
+			if err != nil {
+				return err
+			}
+		}
+		if err := e.commit(ctx); err != nil {
 			return err
 		}
 	}
@@ -175,7 +211,7 @@ func (e *evaluation) keep(ctx context.Context, key string, v reconcile.Verdict, 
 			}
 		}
 	}
-	return cmp.Or(e.find(ctx, v.Findings...), e.stageCredits(ctx, key, v), e.tally.flush(ctx, e.tx, batchRows))
+	return cmp.Or(e.find(ctx, e.foldWaiting(v.Findings)...), e.stageCredits(ctx, key, v), e.tally.flush(ctx, e.tx, batchRows))
 }
 
 // maxAccountLines bounds the memory of an account's balance. It is reached only by files that lack their tracking numbers.

@@ -12,7 +12,6 @@ import (
 //
 // It is stricter than the rules. TestPlainNumbersAreWhatTheRulesSay checks that they agree.
 const numbersQuery = `
-	CREATE TEMPORARY TABLE staged_numbers AS
 	WITH billed AS (
 		SELECT key, min(bill_no) AS bill_no, count(*) AS lines, sum(cents)::bigint AS cents,
 			min(coalesce(nullif(ship_date, 0), invoice_date)) AS first_day,
@@ -31,7 +30,7 @@ const numbersQuery = `
 		UNION
 		SELECT shipment, true FROM staged_shipments
 	), bought AS (
-		SELECT ` + labelKey + ` COLLATE "C" AS key, carrier, account, currency, cost_cents, shop,
+		SELECT key, carrier, account, currency, cost_cents, shop,
 			(bought_at AT TIME ZONE 'UTC')::date - date '1970-01-01' AS day,
 			voided_at IS NULL AND discarded IS NULL AND NOT test_mode AND NOT other_payer AS ordinary
 		FROM scope_labels l
@@ -52,10 +51,11 @@ const numbersQuery = `
 
 // matchPlain counts the plain numbers as matched.
 func (e *evaluation) matchPlain(ctx context.Context) error {
-	if err := e.exec(ctx, "matching numbers", numbersQuery, `ANALYZE staged_numbers`); err != nil {
-		return err
+	err := inOrder(ctx, e.fill("staged_numbers", numbersQuery), e.analyze("staged_numbers (key, plain)"), e.addPlainCosts)
+	if err == nil {
+		err = e.markGrouped(ctx, `SELECT key FROM staged_shipments`)
 	}
-	if err := e.addPlainCosts(ctx); err != nil {
+	if err != nil {
 		return err
 	}
 	var bill, labels, lines, cents int64

@@ -72,6 +72,8 @@ type edges struct {
 	chance *rand.Rand
 	labels int
 	lines  []invoice.Line
+	// rangeRows is the size of a range, or 0 for the default.
+	rangeRows int64
 }
 
 // sow makes so many numbers.

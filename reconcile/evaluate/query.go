@@ -31,7 +31,9 @@ func (e *evaluation) args() pgx.NamedArgs {
 		"early": reconcile.EarlyDays, "late": e.rules.LateBy(), "keys_since": e.rules.KeysSince, "key_ttl": e.KeyTTL,
 		"price_kinds": append(invoice.PriceKinds(), invoice.Unknown), "charges": e.Rules.Charges, "actor": Actor, "shortcut": !e.withoutShortcut,
 		"watermark": previous.Watermark, "last_call": previous.LastCall, "next_watermark": e.next.Watermark,
-		"undecidable": e.findings.undecidable, "hold_all": reconcile.HoldAll, "only_keys": e.onlyKeys,
+		"next_last_call": e.next.LastCall, "next_allocation": e.next.LastAllocation, "until": e.until, "run": e.run, "range_rows": e.rangeRows,
+		"earlier_grace_start": previous.GraceStart, "grace_start": e.next.GraceStart, "old_returns": int32(e.next.OldReturns),
+		"undecidable": e.findings.undecidable, "hold_all": reconcile.HoldAll, "accounts": e.accounts,
 		"partners": e.partners.Names, "billers": e.partners.Billers, "resellers": e.partners.Resellers,
 	}
 }
@@ -43,6 +45,11 @@ func (e *evaluation) exec(ctx context.Context, what string, statements ...string
 		}
 	}
 	return nil
+}
+
+// statements returns a step that calls [evaluation.exec].
+func (e *evaluation) statements(what string, statements ...string) step {
+	return func(ctx context.Context) error { return e.exec(ctx, what, statements...) }
 }
 
 // each scans every row of a short result into targets and calls do, which must not use the connection.
@@ -60,9 +67,9 @@ func (e *evaluation) eachWith(ctx context.Context, query string, args pgx.NamedA
 }
 
 // stream reads a query through a cursor, so that the connection stays usable between rows.
-func stream[T any](ctx context.Context, e *evaluation, name, query string, scan pgx.RowToFunc[T]) iter.Seq2[T, error] {
+func stream[T any](ctx context.Context, e *evaluation, name, query string, args pgx.NamedArgs, scan pgx.RowToFunc[T]) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
-		_, err := e.tx.Exec(ctx, `DECLARE `+name+` NO SCROLL CURSOR FOR `+query, e.args())
+		_, err := e.tx.Exec(ctx, `DECLARE `+name+` NO SCROLL CURSOR FOR `+query, args)
 		for more := true; more && err == nil; {
 			var batch []T
 			rows, _ := e.tx.Query(ctx, fmt.Sprintf(`FETCH %d FROM %s`, batchRows, name))
@@ -73,6 +80,9 @@ func stream[T any](ctx context.Context, e *evaluation, name, query string, scan 
 				}
 			}
 			more = len(batch) == batchRows
+		}
+		if err == nil {
+			_, err = e.tx.Exec(ctx, `CLOSE `+name)
 		}
 		if err != nil {
 			var none T
@@ -94,7 +104,7 @@ func scanThen[T any](selected columns.List, result func() T) pgx.RowToFunc[T] {
 // check returns a step that turns each row of a query into a finding. A zero finding is ignored.
 func (e *evaluation) check(name, query string, scan pgx.RowToFunc[reconcile.Finding]) step {
 	return func(ctx context.Context) error {
-		for f, err := range stream(ctx, e, name, query, scan) {
+		for f, err := range stream(ctx, e, name, query, e.args(), scan) {
 			if err == nil && f.ID != "" {
 				err = e.find(ctx, f)
 			}
@@ -109,7 +119,7 @@ func (e *evaluation) check(name, query string, scan pgx.RowToFunc[reconcile.Find
 // byIndex runs steps that join the scope to large tables. In an incremental evaluation it forbids
 // the plans that read those tables whole.
 func (e *evaluation) byIndex(steps ...step) step {
-	if e.previous == nil {
+	if !e.inRanges() {
 		return e.withSettings(nil, steps)
 	}
 	return e.withSettings(map[string]string{
@@ -124,11 +134,12 @@ func (e *evaluation) byHash(steps ...step) step {
 }
 
 func (e *evaluation) withSettings(settings map[string]string, steps []step) step {
+	var set, reset string
 	for name, value := range settings {
-		set := func(to string) []step {
-			return []step{func(ctx context.Context) error { return e.exec(ctx, "choosing plans", `SET LOCAL `+name+` = `+to) }}
-		}
-		steps = slices.Concat(set(value), steps, set("DEFAULT"))
+		set, reset = set+`SET LOCAL `+name+` = `+value+`;`, reset+`SET LOCAL `+name+` = DEFAULT;`
+	}
+	if len(settings) > 0 {
+		steps = slices.Concat([]step{e.statements("choosing plans", set)}, steps, []step{e.statements("choosing plans", reset)})
 	}
 	return func(ctx context.Context) error { return inOrder(ctx, steps...) }
 }

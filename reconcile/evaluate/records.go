@@ -11,9 +11,95 @@ import (
 	"waybill/reconcile/internal/record"
 )
 
-// checkRecords compares labels with their idempotency keys and intents, and looks for double purchases.
+// noteRecords keeps what the later checks need to know about the labels in scope. exempt_labels has the unbilled ones from
+// before the first reconciled day. An audit checks the records of every label that it examines.
+func (e *evaluation) noteRecords(ctx context.Context) error {
+	if e.Books {
+		return nil
+	}
+	err := inOrder(ctx, e.confirmDoubts, e.noteSettled, e.extend("exempt_labels", `
+		SELECT label_id FROM scope_labels l WHERE bought_at < @begin AND NOT EXISTS (SELECT FROM staged_numbers n WHERE n.key = l.key)`))
+	if err == nil && e.previous != nil && !e.next.FullAt.Equal(e.previous.FullAt) {
+		err = e.exec(ctx, "selecting records to audit", addIntents(`SELECT intent_id FROM scope_labels`))
+	}
+	return err
+}
+
+// checkRecords compares labels with their idempotency keys and intents, and looks for double purchases. An incremental evaluation
+// checks an intent when it is new, has a new call, or has an open finding.
 func (e *evaluation) checkRecords(ctx context.Context) error {
-	return e.byIndex(e.checkLabelKeys(), e.checkCompletedKeys(), e.checkIntents(), e.checkSecondLabels(), e.checkOtherPurchases())(ctx)
+	checkOrders := []step{e.checkLabelKeys(), e.checkIntents(), e.checkSecondLabels(), e.checkOtherPurchases()}
+	if !e.inRanges() {
+		err := e.exec(ctx, "selecting all records", `
+			CREATE TEMPORARY VIEW scope_intents AS TABLE label_intents;
+			CREATE TEMPORARY VIEW scope_calls AS TABLE carrier_calls`)
+		if err != nil {
+			return err
+		}
+		return inOrder(ctx, append(checkOrders, e.checkCompletedKeys(`idempotency_keys k`))...)
+	}
+	err := e.exec(ctx, "creating temporary tables", `
+		CREATE TEMPORARY TABLE range_intents (intent_id uuid);
+		CREATE TEMPORARY TABLE due_responses (caller_id text COLLATE "C", idem_key text COLLATE "C", PRIMARY KEY (caller_id, idem_key));
+		CREATE TEMPORARY TABLE range_responses (LIKE due_responses)`)
+	if err != nil {
+		return err
+	}
+	return inOrder(ctx, e.commit, e.listResponses, e.analyze("active_intents"),
+		e.inPages(pages{
+			columns: `intent_id`, from: `active_intents`, where: `true`, order: []column{{"intent_id", "uuid"}},
+			writes: []string{`INSERT INTO range_intents SELECT intent_id FROM page`},
+			then:   e.byIndex(append([]step{e.scopeIntents}, checkOrders...)...),
+		}),
+		e.analyze("due_responses"),
+		e.inPages(pages{
+			columns: `caller_id, idem_key`, from: `due_responses`, where: `true`, order: []column{{"caller_id", "text"}, {"idem_key", "text"}},
+			writes: []string{`INSERT INTO range_responses SELECT caller_id, idem_key FROM page`},
+			then: e.byIndex(e.analyze("range_responses"),
+				e.checkCompletedKeys(`(SELECT k.* FROM range_responses r, `+probe("idempotency_keys", "k", `(k.caller_id, k.idem_key) = (r.caller_id, r.idem_key)`)+`) AS k`),
+				e.statements("ending a range", `TRUNCATE range_responses`)),
+		}))
+}
+
+// listResponses lists the idempotency keys that are new. A finding does not name its key, so while one about a key without a label
+// is open, all such keys are listed too. [evaluation.scopeIntents] adds the other keys of the intents that it checks.
+func (e *evaluation) listResponses(ctx context.Context) error {
+	var orphans bool
+	err := e.tx.QueryRow(ctx, `
+		SELECT EXISTS (SELECT FROM scope_findings WHERE carrier = $1 AND state <> 'cleared' AND kind = 'key_without_label')`, e.Carrier).Scan(&orphans)
+	if err != nil || !orphans && e.previous != nil && !e.previous.Watermark.Before(e.until) {
+		return err
+	}
+	due := isNew
+	if orphans {
+		due += ` OR NOT EXISTS (
+			SELECT FROM label_intents i JOIN labels l USING (intent_id) WHERE (i.caller_id, i.idem_key) = (k.caller_id, k.idem_key) AND l.lost_no = 0 OFFSET 0)`
+	}
+	return e.overBlocks("idempotency_keys", `
+		INSERT INTO due_responses
+		SELECT caller_id, idem_key FROM idempotency_keys k WHERE `+inBlocks+` AND response_status = 201 AND created_at < @end AND (`+due+`)
+		ON CONFLICT DO NOTHING`)(ctx)
+}
+
+// isNew is true of an intent or its key if it was created since the checkpoint.
+const isNew = `created_at >= @watermark AND created_at < @until`
+
+// scopeIntents makes the intents of a range the scope, with their labels and calls.
+func (e *evaluation) scopeIntents(ctx context.Context) error {
+	err := inOrder(ctx, e.analyze("range_intents"),
+		e.fill("scope_intents", `
+			SELECT i.intent_id, carrier, state, label_id, created_at, caller_id, idem_key
+			FROM range_intents r, `+probe("label_intents", "i", `i.intent_id = r.intent_id`)),
+		e.fill("scope_labels", `
+			SELECT l.*, '' FROM range_intents r, `+probe("all_labels", "l", `l.intent_id = r.intent_id`)+` WHERE l.carrier = @carrier`),
+		e.fill("scope_calls", `SELECT c.* FROM range_intents r, `+probe("carrier_calls", "c", `c.intent_id = r.intent_id`)),
+		e.analyze("scope_intents (carrier), scope_labels (carrier, bought_at, voided_at, discarded), scope_calls (kind, outcome)"))
+	if err != nil {
+		return err
+	}
+	return e.exec(ctx, "selecting responses", `TRUNCATE range_intents`, `
+		INSERT INTO due_responses
+		SELECT caller_id, idem_key FROM scope_intents WHERE carrier = @carrier AND NOT (`+isNew+`) ON CONFLICT DO NOTHING`)
 }
 
 // checkLabelKeys reports the labels whose key is missing before its expiry, or does not say "bought".
@@ -42,8 +128,8 @@ func (e *evaluation) checkLabelKeys() step {
 		}))
 }
 
-// checkCompletedKeys checks the keys whose saved response is a label. A key without an intent concerns every carrier.
-func (e *evaluation) checkCompletedKeys() step {
+// checkCompletedKeys checks those of some keys "k" whose saved response is a label. A key without an intent concerns every carrier.
+func (e *evaluation) checkCompletedKeys(keys string) step {
 	var l reconcile.Label
 	var body []byte
 	k := reconcile.KeyRecord{Carrier: e.Carrier, Completed: true}
@@ -54,7 +140,7 @@ func (e *evaluation) checkCompletedKeys() step {
 		columns.Read("k.response_body", &body))
 	return e.check("completed_keys", `
 		SELECT `+selected.SQL()+`
-		FROM idempotency_keys k
+		FROM `+keys+`
 		LEFT JOIN label_intents i USING (caller_id, idem_key)
 		LEFT JOIN labels l ON l.intent_id = i.intent_id AND l.lost_no = 0
 		WHERE k.state = 'completed' AND k.response_status = 201 AND k.created_at < @end AND (i.carrier = @carrier OR i.intent_id IS NULL)

@@ -16,10 +16,27 @@ import (
 // Actor is recorded for the changes that an evaluation makes itself.
 const Actor = "reconcile"
 
-// save stores the result in one transaction. It works from the findings' current state, because a
-// person may have decided since the snapshot.
-func (e *evaluation) save(ctx context.Context, tx pgx.Tx) error {
-	e.tx = tx
+// save stores the results in short transactions, and then publishes them in one.
+func (e *evaluation) save(ctx context.Context) error {
+	e.writing = true
+	return inOrder(ctx, e.commit, e.writeResults, e.commit, e.publish, e.commit)
+}
+
+// finish deletes the results that were replaced, and ends the last transaction. It ignores errors, because the run is already
+// published, and the next one deletes them too.
+func (e *evaluation) finish(ctx context.Context, sharedSession bool) {
+	e.run++
+	err := e.tidyResults(ctx)
+	if err == nil && sharedSession {
+		_, err = e.tx.Exec(ctx, `DISCARD TEMP`)
+	}
+	if err == nil && e.locks.Check(ctx) == nil {
+		_ = e.tx.Commit(ctx)
+	}
+}
+
+// publish works from the findings' current state, because a person may have decided since they were read.
+func (e *evaluation) publish(ctx context.Context) error {
 	err := e.exec(ctx, "locking findings", `ANALYZE staged_findings (finding_id), staged_settled`,
 		`SELECT FROM findings WHERE carrier = @carrier AND state IN `+activeStates+` AND `+isExamined+` ORDER BY finding_id FOR UPDATE`)
 	if err != nil {
@@ -51,11 +68,7 @@ const clearQuery = `
 				THEN credited_cents + greatest(hold_cents, difference_cents + tax_cents) * (NOT settled)::integer ELSE 0 END
 		WHERE carrier = @carrier AND state IN ` + activeStates + ` AND first_seen <= @as_of AND ` + isExamined + `
 			AND NOT EXISTS (SELECT FROM staged_findings s WHERE s.finding_id = f.finding_id)
-			AND NOT EXISTS (
-				SELECT FROM scope_labels l
-				WHERE f.kind = 'never_billed' AND l.label_id = ` + labelOfFinding + ` AND l.bought_at < @begin
-					AND NOT EXISTS (SELECT FROM staged_numbers n WHERE n.key = ` + labelKey + `)
-			)
+			AND NOT EXISTS (SELECT FROM exempt_labels l WHERE f.kind = 'never_billed' AND l.label_id = ` + labelOfFinding + `)
 		RETURNING finding_id, credited_cents
 	)
 	INSERT INTO finding_changes (finding_id, state, actor, why)
@@ -139,19 +152,11 @@ func (e *evaluation) saveInvoices(ctx context.Context) error {
 		lines, cents, transfer_cents, foots, due_date, prepaid, credited_cents, detail, recorded_cents`, rows)
 }
 
-// saveCheckpoint stores the settings. An evaluation that is not incremental discards the checkpoint.
+// saveCheckpoint stores the settings, and publishes the results. An evaluation that is not incremental discards the checkpoint.
 func (e *evaluation) saveCheckpoint(ctx context.Context) error {
-	statements := []string{`DELETE FROM reconcile_results WHERE carrier = @carrier`}
-	if e.previous != nil {
-		statements[0] += ` AND key IN (TABLE scope_keys)`
-	}
 	var next *checkpoint
 	if e.Incremental {
 		next = &e.next
-	}
-	statements = append(statements, `INSERT INTO reconcile_results SELECT @carrier, * FROM staged_results`)
-	if err := e.exec(ctx, "saving results", statements...); err != nil {
-		return err
 	}
 	var lastCopy int64
 	if len(e.copies) > 0 {
@@ -162,8 +167,8 @@ func (e *evaluation) saveCheckpoint(ctx context.Context) error {
 		next = nil // It would be resumed with other settings.
 	}
 	_, err := e.tx.Exec(ctx, `
-		INSERT INTO reconcile_checkpoints (carrier, settings, sources, last_copy, checkpoint) VALUES ($1, $2, $3, $4, $5)
-		ON CONFLICT (carrier) DO UPDATE SET settings = $2, sources = $3, last_copy = $4, checkpoint = $5`,
-		e.Carrier, saved.Settings, saved.sources, lastCopy, next)
+		INSERT INTO reconcile_checkpoints (carrier, settings, sources, last_copy, checkpoint, run) VALUES ($1, $2, $3, $4, $5, $6)
+		ON CONFLICT (carrier) DO UPDATE SET settings = $2, sources = $3, last_copy = $4, checkpoint = $5, run = $6`,
+		e.Carrier, saved.Settings, saved.sources, lastCopy, next, e.run+1)
 	return err
 }

@@ -73,7 +73,7 @@ func (s Service) refreshOne(ctx context.Context, name string, initial Settings, 
 	if r.AsOf = max(r.AsOf, invoice.DateOf(now, zone)); r.AsOf == 0 {
 		return nil, ErrNeverRun
 	}
-	r.Incremental = true
+	r.Incremental, r.refresh = true, true
 	outcome, err := session.Evaluate(ctx, r, func(reconcile.Finding) error { return nil })
 	return outcome.partners.Billers, err
 }

@@ -1,15 +1,22 @@
 // Package evaluate computes findings from stored invoice lines, labels, rules, people's decisions
 // and an as-of day. It never reads a file.
 //
-// An evaluation resolves which copies of each invoice count (invoices.go), selects the tracking
-// numbers to examine (scope.go), matches the plain ones in SQL (numbers.go), passes the rest to the
-// rules of package reconcile (match.go), judges each invoice's small differences together (causes.go), checks Waybill's own
-// records, and saves the result (save.go). It also reads the accounts that share its invoices (partners.go).
+// An evaluation resolves which copies of each invoice count (invoices.go, merge.go), lists the tracking numbers to examine (seeds.go), and
+// completes them to groups (scope.go). It matches the plain ones in SQL (numbers.go), and sums the labels that only wait for their
+// invoice (waiting.go). It passes the rest to the rules of package reconcile (match.go), judges each invoice's small differences
+// together (causes.go), checks Waybill's own records (records.go), and saves the result (save.go). It also reads the accounts that
+// share its invoices (partners.go).
 //
 // An incremental evaluation examines the invoices that changed (changed.go), and carries the other results over from
 // a checkpoint. These include the amounts of the books (carry.go). A close builds on the latest checkpoint, and examines what
 // has happened since the month began, what is still open, and the credits that people have allocated. An evaluation is full if the
 // stored results do not add up, or if a closing month's orders are already archived.
+//
+// An incremental evaluation that is saved uses many short transactions (ranges.go), because an old snapshot slows every purchase.
+// The first one fixes the invoices and allocations that count, and the watermark from which the next evaluation looks for changes.
+// Each group's lines, labels and findings are read in one snapshot, and each intent's records in one, so a purchase or a void
+// during the run causes no false finding. The results are written unpublished (results.go), and take effect together with the
+// findings. A full evaluation and a dry run take the same steps in one snapshot.
 package evaluate
 
 import (
@@ -54,7 +61,8 @@ type Session struct {
 // sorted on disk.
 const tune = `
 	SELECT set_config('work_mem', '128MB', true) WHERE pg_size_bytes(current_setting('work_mem')) < pg_size_bytes('128MB');
-	SET LOCAL cursor_tuple_fraction = 1`
+	SET LOCAL cursor_tuple_fraction = 1;
+	SET LOCAL default_statistics_target = 10`
 
 // tuneSession is for a server session that no other client uses. It also covers ingestion. Postgres allows
 // a change of temp_buffers only before a session's first temporary table.
@@ -129,27 +137,6 @@ func (s *Session) snapshot(ctx context.Context) (pgx.Tx, error) {
 		return s.db.Begin(ctx)
 	}
 	return s.conn.BeginTx(ctx, pgx.TxOptions{BeginQuery: beginSnapshot})
-}
-
-// saveAfter commits a snapshot, and runs save in a new transaction that still has the snapshot's temporary tables.
-// One message ends the first transaction and begins the second, so a pooler cannot change the session between them.
-func (s *Session) saveAfter(ctx context.Context, tx pgx.Tx, save func(context.Context, pgx.Tx) error) error {
-	_, err := tx.Exec(ctx, `COMMIT; BEGIN;`+tune)
-	if err == nil {
-		err = save(ctx, tx)
-	}
-	if err == nil {
-		err = s.locks.Check(ctx)
-	}
-	if err == nil && s.shared {
-		_, err = tx.Exec(ctx, `DISCARD TEMP`)
-	}
-	if err != nil {
-		// The tables were committed, so a rollback alone would leave them to the session's next client.
-		_, _ = tx.Exec(context.WithoutCancel(ctx), `ROLLBACK; DISCARD TEMP`)
-		return err
-	}
-	return tx.Commit(ctx)
 }
 
 // ErrBusy is returned if the carrier is already being evaluated.

@@ -132,14 +132,21 @@ func (s *Session) settle(ctx context.Context, r Request) (map[string]bool, error
 	return heldBack, nil
 }
 
+// scopeDoubts selects every line with the reference of an intent in doubt, and every line of those lines' numbers.
+func (e *evaluation) scopeDoubts(ctx context.Context) error {
+	if !e.inRanges() {
+		return nil
+	}
+	return inOrder(ctx, e.byIndex(e.statements("selecting the lines of doubts", `INSERT INTO candidates `+doubtKeys)), e.expandScope)
+}
+
 func (e *evaluation) proved(ctx context.Context) (proved []outbox.Settlement, err error) {
 	var waiting bool
 	err = e.tx.QueryRow(ctx, `SELECT EXISTS (SELECT FROM label_intents WHERE carrier = $1 AND settled_by = 'person')`, e.Carrier).Scan(&waiting)
 	if err != nil || !waiting || !e.saves {
 		return nil, err
 	}
-	// The scope has every line with an intent's reference, and every line of those lines' numbers.
-	if err := inOrder(ctx, e.checkInputs, e.stage); err != nil {
+	if err := inOrder(ctx, e.prepare, e.scopeDoubts, e.byHash(e.stageLines)); err != nil {
 		return nil, err
 	}
 	var id, called, billed, number, line string

@@ -3,6 +3,7 @@ package evaluate
 import (
 	"context"
 	"fmt"
+	"slices"
 
 	"waybill/reconcile"
 	"waybill/reconcile/internal/record"
@@ -10,21 +11,22 @@ import (
 
 func (e *evaluation) createTables(ctx context.Context) error {
 	return e.exec(ctx, "creating temporary tables", `
-		SET LOCAL default_statistics_target = 10;
 		CREATE TEMPORARY TABLE staged_findings AS SELECT `+record.Columns+` FROM findings LIMIT 0;
 		CREATE TEMPORARY TABLE staged_results (key text, bill_no bigint, outcome text, currency text, count bigint, cents bigint,
 			tracking_no text, quoted_cents bigint, credited_cents bigint);
+		CREATE TEMPORARY TABLE unpacked_copies (invoice_id bigint PRIMARY KEY, merge_key text);
+		CREATE TEMPORARY TABLE duplicate_rows (invoice_id bigint, row_no integer, PRIMARY KEY (invoice_id, row_no));
 		CREATE TEMPORARY TABLE staged_settled (invoice_no text, tracking_no text, line_no text, finding_id text);
 		CREATE TEMPORARY TABLE staged_bills (
 			invoice_id bigint, bill_no bigint, part_no integer, account text, invoice_no text, currency text, invoice_date integer,
 			with_informative boolean, merge_key text, origin text, received integer, unstated boolean, carrier text
-		)`)
+		)`, `
+		CREATE TEMPORARY TABLE staged_charges AS SELECT jsonb_object_agg(lower(key), value) AS kinds FROM jsonb_each(@charges)`)
 }
 
-// linesView is the lines in scope that count. A line with the carrier's id of a label or a piece takes
+// linesQuery selects the lines in scope that count. A line with the carrier's id of a label or a piece takes
 // its number. Its placeholder is the expression for the kind.
-const linesView = `
-	CREATE TEMPORARY VIEW staged_lines AS
+const linesQuery = `
 	SELECT s.*, ` + lineKey + ` COLLATE "C" AS key
 	FROM (
 		SELECT b.bill_no, b.part_no, b.carrier, b.account, b.invoice_no, b.currency, b.invoice_date, b.origin, b.received, b.unstated, s.file_id, s.row_no,
@@ -38,10 +40,9 @@ const linesView = `
 			AND NOT EXISTS (SELECT FROM staged_duplicates d WHERE d.invoice_id = s.invoice_id AND d.row_no = s.row_no)
 	) AS s`
 
-// aliasesTable gives the number that each of the carrier's ids stands for. An id that the carrier has reused passes to
+// aliasesQuery gives the number that each of the carrier's ids stands for. An id that the carrier has reused passes to
 // the next label just before its purchase. One that two labels share within two months stands for neither.
-const aliasesTable = `
-	CREATE TEMPORARY TABLE staged_aliases AS
+const aliasesQuery = `
 	SELECT carrier_label_id, number, int4range(CASE WHEN earlier IS NOT NULL THEN day END, later) AS days
 	FROM (
 		SELECT *, lag(day) OVER holders AS earlier, lead(day) OVER holders AS later
@@ -49,14 +50,17 @@ const aliasesTable = `
 			SELECT carrier, ` + carriersID + ` AS carrier_label_id, ` + labelNumber + ` AS number, ` + dayBeforePurchase + ` AS day FROM scope_labels l
 			UNION ALL
 			SELECT l.carrier, p.carrier_piece_id, p.tracking_no, ` + dayBeforePurchase + `
-			FROM scope_labels l JOIN label_pieces p USING (label_id)
-			WHERE l.pieces > 1 AND p.carrier_piece_id NOT IN ('', ` + carriersID + `)
+			FROM ` + scopePieces + `
+			WHERE p.carrier_piece_id NOT IN ('', ` + carriersID + `)
 		) AS named
 		WHERE carrier = ANY (@partners) AND carrier_label_id IN (SELECT carrier_label_id FROM scope_lines WHERE carrier_label_id <> '')
 			AND EXISTS (SELECT FROM scope_lines WHERE carrier_label_id <> '')
 		WINDOW holders AS (PARTITION BY carrier_label_id COLLATE "C" ORDER BY day)
 	) AS held
 	WHERE (day - earlier < 60 OR later - day < 60) IS NOT TRUE`
+
+// scopePieces has the pieces "p" of the labels "l" in scope. It must not read all of label_pieces for each range.
+const scopePieces = `(SELECT * FROM scope_labels WHERE pieces > 1) AS l, LATERAL (SELECT * FROM label_pieces WHERE label_id = l.label_id OFFSET 0) AS p`
 
 // dayBeforePurchase allows for a carrier's time zone.
 const dayBeforePurchase = `(l.bought_at AT TIME ZONE 'UTC')::date - date '1970-01-01' - 1`
@@ -67,41 +71,39 @@ const kindByRules = `coalesce(
 	(SELECT kinds FROM staged_charges) ->> lower(substring(s.line_no FROM '^(?:xc-|.*/.*/.*/)(.+)')),
 	s.kind)`
 
-// stage prepares the lines for matching.
-func (e *evaluation) stage(ctx context.Context) error {
-	return inOrder(ctx, e.stageBills, e.selectBills, e.scope, e.byHash(e.stageLines))
-}
-
-// stageLines creates staged_lines. staged_shipments groups parcels with their shipment, and a
-// number with the one it replaced; carriers print at most two such steps.
-func (e *evaluation) stageLines(ctx context.Context) error {
-	kind := "s.kind"
-	if len(e.Rules.Charges) > 0 {
-		kind = kindByRules
-	}
-	return e.exec(ctx, "staging lines", `
-		CREATE TEMPORARY TABLE staged_charges AS
-		SELECT jsonb_object_agg(lower(key), value) AS kinds FROM jsonb_each(@charges)`, `
-		CREATE TEMPORARY TABLE staged_duplicates AS
-		SELECT invoice_id, unnest(duplicate_rows) AS row_no
-		FROM staged_bills JOIN reconcile_merges USING (merge_key, invoice_id)
-		WHERE invoice_id IN (SELECT invoice_id FROM scope_lines) AND EXISTS (SELECT FROM staged_bills WHERE merge_key <> '')`, aliasesTable,
-		`ANALYZE staged_duplicates, staged_aliases`, fmt.Sprintf(linesView, kind), `
-		CREATE TEMPORARY TABLE staged_shipments AS
+// shipmentsQuery groups parcels with their shipment, and a number with the one it replaced. Carriers print at most two such steps.
+const shipmentsQuery = `
+	WITH linked AS MATERIALIZED (
 		SELECT key, min(shipment) AS shipment
 		FROM (
 			SELECT key, reconcile_key(coalesce(nullif(master_no, ''), original_no)) COLLATE "C" AS shipment
 			FROM staged_lines
 			WHERE tracking_no <> '' AND (master_no <> '' OR original_no <> '')
 			UNION ALL
-			SELECT `+pieceKey+`, `+labelKey+`
-			FROM scope_labels l JOIN label_pieces p USING (label_id)
-			WHERE l.carrier = ANY (@partners) AND l.pieces > 1 AND `+pieceKey+` IN (SELECT key FROM staged_lines)
+			SELECT ` + pieceKey + `, l.key
+			FROM ` + scopePieces + `
+			WHERE l.carrier = ANY (@partners) AND ` + pieceKey + ` IN (SELECT key FROM staged_lines)
 		) AS named
 		WHERE shipment <> key
-		GROUP BY key`, `
-		UPDATE staged_shipments s SET shipment = t.shipment FROM staged_shipments t WHERE t.key = s.shipment AND t.shipment <> s.key;
-		ANALYZE staged_shipments`)
+		GROUP BY key
+	)
+	SELECT s.key, coalesce(t.shipment, s.shipment) AS shipment FROM linked s LEFT JOIN linked t ON t.key = s.shipment AND t.shipment <> s.key`
+
+// stageLines provides staged_lines and staged_shipments. A range's lines are copied, because several queries read them.
+func (e *evaluation) stageLines(ctx context.Context) error {
+	kind := "s.kind"
+	if len(e.Rules.Charges) > 0 {
+		kind = kindByRules
+	}
+	query := fmt.Sprintf(linesQuery, kind)
+	lines := []step{e.fill("staged_lines", query), e.analyze("staged_lines (key, bill_no)")}
+	if !e.inRanges() {
+		lines = []step{e.statements("staging lines", `CREATE TEMPORARY VIEW staged_lines AS `+query)}
+	}
+	return inOrder(ctx, slices.Concat([]step{
+		e.stageDuplicates,
+		e.fill("staged_aliases", aliasesQuery), e.analyze("staged_duplicates, staged_aliases"),
+	}, lines, []step{e.fill("staged_shipments", shipmentsQuery), e.analyze("staged_shipments")})...)
 }
 
 // bill is an invoice that counts. Its id, the bill number, is that of its first copy.
@@ -113,6 +115,8 @@ type bill struct {
 	refunds *reconcile.FixedOffsets
 	// changed is true if all of its lines are examined.
 	changed bool
+	// seen adds up the lines that have been examined so far.
+	seen partialSums
 }
 
 func (e *evaluation) billOf(c *reconcile.Charge) *bill {
@@ -135,11 +139,11 @@ func (b *bill) detail() record.InvoiceDetail {
 
 // stageBills lists the copies that count, each with its invoice.
 func (e *evaluation) stageBills(ctx context.Context) error {
-	e.bills = make(map[reconcile.InvoiceKey]*bill)
+	e.bills, e.billsByID = make(map[reconcile.InvoiceKey]*bill), make(map[int64]*bill)
 	var rows [][]any
 	for _, v := range e.resolved.Versions {
 		b := &bill{Version: v, id: v.Parts[0].ID}
-		e.bills[v.InvoiceKey] = b
+		e.bills[v.InvoiceKey], e.billsByID[b.id] = b, b
 		d := b.detail()
 		parts, _ := mergeKey(v.Parts)
 		for i, p := range v.Parts {

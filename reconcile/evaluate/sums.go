@@ -1,6 +1,7 @@
 package evaluate
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -15,11 +16,11 @@ const sumsQuery = `
 		coalesce(sum(cents) FILTER (WHERE kind = 'tax'), 0),
 		coalesce(sum(cents) FILTER (WHERE kind <> 'tax' AND cents BETWEEN 1 AND @fee_limit), 0)
 	FROM staged_lines
-	WHERE bill_no = ANY (@changed_bills) AND CASE kind
+	WHERE CASE kind
 		WHEN 'tax' THEN key = ''
 		WHEN 'invoice_level' THEN key = '' OR cents > @max_parcel_fee
 		WHEN 'unknown' THEN key = '' AND (invoice_no, line_no) NOT IN (
-			SELECT invoice_no, line_no FROM findings f WHERE f.key = '' AND f.kind = 'unknown_charge' AND f.carrier = ANY (@billers) AND ` + isDecided + `)
+			SELECT invoice_no, line_no FROM scope_findings f WHERE f.key = '' AND f.kind = 'unknown_charge' AND f.carrier = ANY (@billers) AND ` + isDecided + `)
 		WHEN 'rounding' THEN cents > @max_rounding
 		WHEN 'transfer' THEN NOT unstated
 	END
@@ -42,55 +43,77 @@ const volumeQuery = `
 	SELECT bill_no, count(*), sum(cost_cents)
 	FROM (
 		SELECT bill_no, key, max(coalesce(nullif(ship_date, 0), invoice_date)) AS day
-		FROM staged_lines WHERE bill_no = ANY (@changed_bills) AND kind = 'freight' AND cents > 0 AND NOT correction GROUP BY 1, 2
+		FROM staged_lines WHERE kind = 'freight' AND cents > 0 AND NOT correction GROUP BY 1, 2
 	) AS s
-	JOIN scope_labels l ON ` + labelKey + ` = s.key AND l.carrier = ANY (@partners) AND s.day - (` + dayBeforePurchase + `) BETWEEN 1 - @early AND 1 + @late
+	JOIN scope_labels l ON l.key = s.key AND l.carrier = ANY (@partners) AND s.day - (` + dayBeforePurchase + `) BETWEEN 1 - @early AND 1 + @late
 	GROUP BY 1`
 
-// sumInvoices computes the sums of the invoices that changed, whose lines are all in scope. Those of the
-// others come from the checkpoint.
-func (e *evaluation) sumInvoices(ctx context.Context) error {
-	var changed, taxed []int64
-	for _, b := range e.bills {
-		if b.changed {
-			changed = append(changed, b.id)
-		} else {
-			e.next.Sums[b.id], e.next.Volumes[b.id] = e.previous.Sums[b.id], e.previous.Volumes[b.id]
-			if e.previous.Surcharged[b.id] {
-				e.next.Surcharged[b.id] = true
-			}
-		}
-	}
-	var id int64
-	var sums reconcile.InvoiceSums
-	args := e.args()
-	args["changed_bills"], args["fee_limit"] = changed, e.rules.Limits.FeeLimit()
-	args["max_parcel_fee"], args["max_rounding"], args["untaxed_kinds"] = reconcile.MaxParcelFee, reconcile.MaxRounding, reconcile.UntaxedKinds()
-	err := e.eachWith(ctx, sumsQuery, args, []any{&id, &sums.Tax, &sums.Fees}, func() {
-		if e.next.Sums[id] = sums; sums.Tax != 0 {
-			taxed = append(taxed, id)
-		}
+// partialSums adds up the lines of an invoice, range by range.
+type partialSums struct {
+	reconcile.InvoiceSums
+	volume reconcile.Sum
+	// surcharge is the sum of the surcharges that name no parcel. shortfall has the shipments that are billed below their cost.
+	surcharge int64
+	shortfall reconcile.Sum
+}
+
+// addSums adds the lines in scope to the sums of their invoices, even of an unchanged one, which may yet prove to be outdated.
+// An invoice's lines without a number are in its first range, so it is known from then on whether it has tax or a surcharge of its own.
+func (e *evaluation) addSums(ctx context.Context) error {
+	var id, tax, fees, base int64
+	var volume reconcile.Sum
+	args, previous := e.args(), cmp.Or(e.previous, new(checkpoint))
+	args["fee_limit"], args["max_parcel_fee"], args["max_rounding"] = e.rules.Limits.FeeLimit(), reconcile.MaxParcelFee, reconcile.MaxRounding
+	err := e.eachWith(ctx, sumsQuery, args, []any{&id, &tax, &fees}, func() {
+		seen := &e.billsByID[id].seen
+		seen.Tax, seen.Fees = seen.Tax+tax, seen.Fees+fees
 	})
-	if args["taxed_bills"] = taxed; err == nil && len(taxed) > 0 {
-		var base int64
-		err = e.eachWith(ctx, taxBaseQuery, args, []any{&id, &base}, func() {
-			sums := e.next.Sums[id]
-			sums.TaxBase = base
-			e.next.Sums[id] = sums
-		})
+	taxed := e.billsWith(func(b *bill) bool { return b.seen.Tax != 0 || previous.Sums[b.id].Tax != 0 })
+	if err == nil && len(taxed) > 0 {
+		args["taxed_bills"], args["untaxed_kinds"] = taxed, reconcile.UntaxedKinds()
+		err = e.eachWith(ctx, taxBaseQuery, args, []any{&id, &base}, func() { e.billsByID[id].seen.TaxBase += base })
 	}
 	if err != nil {
 		return fmt.Errorf("adding up tax and fees: %w", err)
 	}
-	var volume reconcile.Sum
-	if err := e.eachWith(ctx, volumeQuery, args, []any{&id, &volume.Count, &volume.Cents}, func() { e.next.Volumes[id] = volume }); err != nil {
+	err = e.each(ctx, volumeQuery, []any{&id, &volume.Count, &volume.Cents}, func() {
+		seen := &e.billsByID[id].seen
+		seen.volume = plus(seen.volume, volume)
+	})
+	if err != nil {
 		return fmt.Errorf("counting the labels on invoices: %w", err)
 	}
-	if err := e.shareSurcharges(ctx, args); err != nil {
+	if err := e.addSurcharges(ctx, previous); err != nil {
 		return fmt.Errorf("adding up surcharges on whole invoices: %w", err)
 	}
+	return nil
+}
+
+func (e *evaluation) billsWith(holds func(*bill) bool) (ids []int64) {
 	for _, b := range e.bills {
-		b.sums = e.next.Sums[b.id]
+		if holds(b) {
+			ids = append(ids, b.id)
+		}
+	}
+	return ids
+}
+
+// finishSums sets the sums of the invoices that changed, all of whose lines have been seen. Those of the others come from the checkpoint.
+func (e *evaluation) finishSums(context.Context) error {
+	for _, b := range e.bills {
+		seen := b.seen
+		sums, volume, surcharged := seen.InvoiceSums, seen.volume, seen.surcharge > 0
+		if sums.Tax == 0 {
+			sums.TaxBase = 0
+		}
+		sums.SharedSurcharge = surcharged && reconcile.SurchargeAgrees(seen.surcharge, seen.shortfall.Cents, seen.shortfall.Count)
+		if !b.changed {
+			sums, volume, surcharged = e.previous.Sums[b.id], e.previous.Volumes[b.id], e.previous.Surcharged[b.id]
+		}
+		if e.next.Sums[b.id], e.next.Volumes[b.id] = sums, volume; surcharged {
+			e.next.Surcharged[b.id] = true
+		}
+		b.sums = sums
 		b.sums.Prepaid = e.Rules.prepaid(b.Version)
 	}
 	return nil

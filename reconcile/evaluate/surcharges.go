@@ -2,10 +2,6 @@ package evaluate
 
 import (
 	"context"
-	"maps"
-	"slices"
-
-	"github.com/jackc/pgx/v5"
 
 	"waybill/reconcile"
 )
@@ -15,7 +11,7 @@ import (
 const surchargeQuery = `
 	SELECT bill_no, sum(cents)
 	FROM staged_lines
-	WHERE bill_no = ANY (@changed_bills) AND key = '' AND NOT correction
+	WHERE key = '' AND NOT correction
 		AND (kind = 'freight' OR kind = ANY (@surcharge_kinds) AND reference = '')
 	GROUP BY 1
 	HAVING sum(cents) > 0 AND NOT bool_or(kind = 'freight')`
@@ -31,9 +27,9 @@ const shortfallQuery = `
 		GROUP BY 1, 2
 		HAVING bool_or(kind = 'freight' AND cents >= 0)
 	), bought AS (
-		SELECT coalesce(sh.shipment, ` + labelKey + `) COLLATE "C" AS shipment, account, currency, cost_cents,
+		SELECT coalesce(sh.shipment, l.key) AS shipment, account, currency, cost_cents,
 			(bought_at AT TIME ZONE @zone)::date - date '1970-01-01' AS day
-		FROM scope_labels l LEFT JOIN staged_shipments sh ON sh.key = ` + labelKey + `
+		FROM scope_labels l LEFT JOIN staged_shipments sh ON sh.key = l.key
 		WHERE carrier = ANY (@partners)
 	), compared AS (
 		SELECT n.bill_no, sum(l.cost_cents) - min(n.cents) AS shortfall
@@ -46,19 +42,20 @@ const shortfallQuery = `
 	FROM compared
 	GROUP BY 1`
 
-// shareSurcharges sets [reconcile.InvoiceSums.SharedSurcharge] for the changed invoices in args.
-func (e *evaluation) shareSurcharges(ctx context.Context, args pgx.NamedArgs) error {
-	var id, cents, shipments int64
-	surcharges := make(map[int64]int64)
+// addSurcharges adds up what decides [reconcile.InvoiceSums.SharedSurcharge].
+func (e *evaluation) addSurcharges(ctx context.Context, previous *checkpoint) error {
+	var id int64
+	var sum reconcile.Sum
+	args := e.args()
 	args["surcharge_kinds"] = reconcile.SurchargeKinds()
-	err := e.eachWith(ctx, surchargeQuery, args, []any{&id, &cents}, func() { surcharges[id], e.next.Surcharged[id] = cents, true })
-	if err != nil || len(surcharges) == 0 {
+	err := e.eachWith(ctx, surchargeQuery, args, []any{&id, &sum.Cents}, func() { e.billsByID[id].seen.surcharge = sum.Cents })
+	surcharged := e.billsWith(func(b *bill) bool { return b.seen.surcharge > 0 || previous.Surcharged[b.id] })
+	if err != nil || len(surcharged) == 0 {
 		return err
 	}
-	args["surcharged_bills"] = slices.Collect(maps.Keys(surcharges))
-	return e.eachWith(ctx, shortfallQuery, args, []any{&id, &cents, &shipments}, func() {
-		sums := e.next.Sums[id]
-		sums.SharedSurcharge = reconcile.SurchargeAgrees(surcharges[id], cents, shipments)
-		e.next.Sums[id] = sums
+	args["surcharged_bills"] = surcharged
+	return e.eachWith(ctx, shortfallQuery, args, []any{&id, &sum.Cents, &sum.Count}, func() {
+		seen := &e.billsByID[id].seen
+		seen.shortfall = plus(seen.shortfall, sum)
 	})
 }

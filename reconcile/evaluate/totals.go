@@ -127,6 +127,8 @@ func (e *evaluation) addLines(key string, v reconcile.Verdict, repeats []reconci
 	}
 }
 
+const resultColumns = `key, bill_no, outcome, currency, count, cents, tracking_no, quoted_cents, credited_cents`
+
 // flush writes the staged rows once there are at least so many.
 func (t *tally) flush(ctx context.Context, tx pgx.Tx, atLeast int) error {
 	if len(t.rows)+len(t.settled) < atLeast {
@@ -134,14 +136,14 @@ func (t *tally) flush(ctx context.Context, tx pgx.Tx, atLeast int) error {
 	}
 	rows, settled := t.rows, t.settled
 	t.rows, t.settled = nil, nil
-	return cmp.Or(copyRows(ctx, tx, "staged_results", "key, bill_no, outcome, currency, count, cents, tracking_no, quoted_cents, credited_cents", rows),
+	return cmp.Or(copyRows(ctx, tx, "staged_results", resultColumns, rows),
 		copyRows(ctx, tx, "staged_settled", "invoice_no, tracking_no, line_no, finding_id", settled))
 }
 
 // total computes the totals of invoices and labels. A full evaluation has counted everything, and
 // fails unless it adds up. An incremental one derives the matched remainder.
 func (e *evaluation) total(ctx context.Context) error {
-	if err := inOrder(ctx, e.carryTotals, e.byHash(e.totalLabels)); err != nil {
+	if err := inOrder(ctx, e.carryTotals, e.totalLabels); err != nil {
 		return err
 	}
 	for k, sum := range e.tally.sums {
@@ -177,22 +179,6 @@ func (e *evaluation) dropUnlisted() {
 	e.Invoices = slices.DeleteFunc(e.Invoices, func(i *reconcile.Invoice) bool { return !listed[i.Canonical()] })
 }
 
-// carryTotals adds the checkpoint's totals, less those of the keys that were examined again.
-func (e *evaluation) carryTotals(ctx context.Context) error {
-	if e.previous == nil {
-		return nil
-	}
-	for _, r := range e.previous.Totals {
-		e.tally.add(r.Key, r.Sum)
-	}
-	if err := e.byHash(e.dropFormerlyPlain)(ctx); err != nil {
-		return fmt.Errorf("reading earlier costs: %w", err)
-	}
-	return e.addResults(ctx, `
-		SELECT bill_no, outcome, currency, -sum(count), -sum(cents)
-		FROM scope_keys k, LATERAL (SELECT * FROM reconcile_results WHERE carrier = @carrier AND key = k.key OFFSET 0) AS r GROUP BY 1, 2, 3`)
-}
-
 func (e *evaluation) addResults(ctx context.Context, query string) error {
 	var r result
 	return e.each(ctx, query, []any{&r.Key.Bill, &r.Key.Outcome, &r.Key.Currency, &r.Sum.Count, &r.Sum.Cents},
@@ -220,42 +206,57 @@ func (e *evaluation) totalInvoice(i *reconcile.Invoice) {
 	}
 }
 
-// countBought counts the labels by currency, independently of what became of them.
-func (e *evaluation) countBought(ctx context.Context) (map[string]reconcile.Sum, error) {
-	if err := e.addResults(ctx, `
+// countsLabels is false for books that resume from a checkpoint, which may have counted later labels.
+func (e *evaluation) countsLabels() bool { return !e.Books || !e.Incremental }
+
+// countBought counts the labels in scope by currency, independently of what became of them.
+func (e *evaluation) countBought(ctx context.Context) error {
+	if !e.countsLabels() {
+		return nil
+	}
+	err := e.addResults(ctx, `
 		WITH added AS (
 			INSERT INTO staged_results
-			SELECT n.key, 0, '`+unexpected+`', l.currency, 1, l.cost_cents
-			FROM scope_labels l JOIN staged_numbers n ON n.key = `+labelKey+`
+			SELECT key, 0, '`+unexpected+`', l.currency, 1, l.cost_cents
+			FROM scope_labels l JOIN staged_numbers n USING (key)
 			WHERE l.carrier = @carrier AND NOT `+mustBeBilled+`
 			RETURNING *
 		)
-		SELECT bill_no, outcome, currency, count(*), sum(cents) FROM added GROUP BY 1, 2, 3`); err != nil {
-		return nil, err
-	}
-	bought := maps.Clone(e.next.Bought)
+		SELECT bill_no, outcome, currency, count(*), sum(cents) FROM added GROUP BY 1, 2, 3`)
 	var currency string
 	var final bool
 	var sum reconcile.Sum
-	return bought, e.each(ctx, `
-		SELECT currency, bought_at < @next_watermark, count(*), sum(cost_cents)
-		FROM scope_labels l WHERE carrier = @carrier AND bought_at >= @watermark AND `+mustBeBilled+` GROUP BY 1, 2`,
-		[]any{&currency, &final, &sum.Count, &sum.Cents}, func() {
-			if bought[currency] = plus(bought[currency], sum); final {
-				e.next.Bought[currency] = plus(e.next.Bought[currency], sum)
-			}
-		})
-}
-
-func (e *evaluation) totalLabels(ctx context.Context) error {
-	if e.Books && e.Incremental {
-		return nil // The checkpoint may have counted later labels.
+	if err == nil {
+		err = e.each(ctx, `
+			SELECT currency, bought_at < @next_watermark, count(*), sum(cost_cents)
+			FROM scope_labels l WHERE carrier = @carrier AND bought_at >= @watermark AND `+mustBeBilled+` GROUP BY 1, 2`,
+			[]any{&currency, &final, &sum.Count, &sum.Cents}, func() {
+				bought := e.bought
+				if final {
+					bought = e.next.Bought
+				}
+				bought[currency] = plus(bought[currency], sum)
+			})
 	}
-	bought, err := e.countBought(ctx)
 	if err != nil {
 		return fmt.Errorf("counting labels: %w", err)
 	}
+	return nil
+}
+
+func (e *evaluation) totalLabels(context.Context) error {
+	if !e.countsLabels() {
+		return nil
+	}
+	bought := e.bought
+	for currency, sum := range e.next.Bought {
+		bought[currency] = plus(bought[currency], sum)
+	}
 	totals, counted := reconcile.NewTotals(), make(map[string]reconcile.Sum)
+	for k, sum := range e.summedWaiting() {
+		totals.StandAll(k.Currency, reconcile.Waiting, sum)
+		counted[k.Currency] = plus(counted[k.Currency], sum)
+	}
 	for k, sum := range e.tally.sums {
 		switch {
 		case k.Currency == "", sum.Count == 0:

@@ -17,11 +17,21 @@ const activeStates = `('new', 'open', 'acknowledged', 'disputed', 'credited')`
 // isExamined is true of a finding that the evaluation would find if it still applied.
 const isExamined = `finding_id IN (SELECT finding_id FROM scope_findings)`
 
+// examinedFirst has each examined finding as it was when its group was read. A later decision is left to the next evaluation,
+// because the rules have not applied it.
+const examinedFirst = `(
+	TABLE scope_findings
+	UNION ALL
+	SELECT * FROM findings f WHERE NOT EXISTS (SELECT FROM scope_findings s WHERE s.finding_id = f.finding_id OFFSET 0)
+)`
+
 // tracker gives findings their stored state, in batches, and stages them for saving.
 type tracker struct {
-	tx   pgx.Tx
-	asOf invoice.Date
-	emit func(reconcile.Finding) error
+	tx pgx.Tx
+	// source is the relation that has the findings' stored state.
+	source string
+	asOf   invoice.Date
+	emit   func(reconcile.Finding) error
 	// carrier is the account whose findings are reported. Those about its partners' inputs only set unreliable and unread.
 	carrier string
 	// stateless leaves findings without a state.
@@ -80,14 +90,14 @@ func (t *tracker) stored(ctx context.Context) (map[string]record.Stored, error) 
 			ids = append(ids, f.ID)
 		}
 	}
-	return storedFindings(ctx, t.tx, ids)
+	return storedFindings(ctx, t.tx, t.source, ids)
 }
 
-func storedFindings(ctx context.Context, tx pgx.Tx, ids []string) (map[string]record.Stored, error) {
+func storedFindings(ctx context.Context, tx pgx.Tx, source string, ids []string) (map[string]record.Stored, error) {
 	if len(ids) == 0 { // A cached plan may scan the table even for no ids.
 		return map[string]record.Stored{}, nil
 	}
-	rows, _ := tx.Query(ctx, `SELECT `+record.StoredColumns+` FROM findings WHERE finding_id = ANY ($1)`, ids)
+	rows, _ := tx.Query(ctx, `SELECT `+record.StoredColumns+` FROM `+source+` AS f WHERE finding_id = ANY ($1)`, ids)
 	found, err := pgx.CollectRows(rows, record.ScanStored)
 	byID := make(map[string]record.Stored, len(found))
 	for _, f := range found {

@@ -40,12 +40,12 @@ func (a *Accruals) Add(f reconcile.Finding) {
 	case f.Why == reconcile.AwaitingUse:
 		sum = &r.onUse
 	case f.Expected.Currency == "":
-		r.unpriced++
+		r.unpriced += f.Count()
 		return
 	case f.Kind == reconcile.NeverBilled:
 		sum = &r.overdue
 	}
-	sum.Count++
+	sum.Count += f.Count()
 	sum.Cents += f.Accrued()
 }
 

@@ -151,7 +151,7 @@ func (r *Report) Find(f reconcile.Finding) error {
 	if err := r.exceptions.write(cells); err != nil {
 		return err
 	}
-	if err := r.workbook.exception(cells); err != nil {
+	if err := r.workbook.exception(cells, f.Severity); err != nil {
 		return err
 	}
 	return r.claims.add(f)

@@ -104,9 +104,10 @@ func (w *workbook) setRow(cells []any) error {
 	return w.stream.SetRow("A"+strconv.Itoa(w.rows), cells)
 }
 
-// exception appends a finding. What does not fit on a sheet is counted, and all in exceptions.csv.
-func (w *workbook) exception(cells []cell) error {
-	if w.rows > maxSheetRows {
+// exception appends a finding. One that does not fit is only counted. Informational findings can fill only half of
+// the sheet, so that they leave room for those that need review.
+func (w *workbook) exception(cells []cell, severity reconcile.Severity) error {
+	if w.rows > maxSheetRows || severity == reconcile.Info && w.rows > maxSheetRows/2 {
 		w.beyond++
 		return nil
 	}

@@ -25,6 +25,7 @@ func (s *Store) EachParcel(ctx context.Context, f reconcile.Finding, limit int, 
 		CROSS JOIN jsonb_to_recordset(i.detail -> 'causes') AS c ("Cause" text, "FindingID" text)
 		JOIN reconcile_results r ON (r.carrier, r.bill_no, r.outcome) = (i.carrier, i.invoice_id, $4 || c."Cause") AND r.tracking_no IS NOT NULL
 		WHERE i.carrier = $1 AND i.invoice_no = $2 AND c."FindingID" = $3
+			AND `+record.Published(`(SELECT run FROM reconcile_checkpoints WHERE carrier = $1)`)+`
 		ORDER BY r.cents DESC, r.tracking_no COLLATE "C", c."Cause", r.quoted_cents, r.credited_cents
 		LIMIT nullif($5, 0)`, f.Carrier, f.InvoiceNo, f.ID, record.RoutinePrefix, limit)
 	var p Parcel

@@ -11,6 +11,7 @@ var (
 	firstSeed = flag.Uint64("books.seed", 1, "the first seed")
 	seedCount = flag.Uint64("books.seeds", 1, "the number of seeds")
 	nightGap  = flag.Int("books.gap", 8, "the average number of days between nights")
+	rangeRows = flag.Int64("books.range", 40, "the number of tracking numbers that a night examines in one transaction")
 	trace     = flag.Bool("books.trace", false, "log every command")
 )
 

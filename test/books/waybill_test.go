@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strconv"
 	"strings"
 	"testing"
@@ -17,6 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/internal/cli/reconcile"
+	"waybill/internal/finance/ranges"
 	"waybill/test/testdb"
 	"waybill/test/testfile"
 )
@@ -139,13 +141,16 @@ func (w *waybill) try(args ...string) (status int, stdout, stderr string) {
 	var out, errs bytes.Buffer
 	env := map[string]string{"DATABASE_URL": w.pool.Config().ConnString(), "USER": "clerk"}
 	began := time.Now()
-	status = reconcile.Run(w.t.Context(), args, func(name string) string { return env[name] }, &out, &errs)
+	status = reconcile.Run(ranges.WithRows(w.t.Context(), *rangeRows), args, func(name string) string { return env[name] }, &out, &errs)
 	w.lastCommand = strings.Join(args, " ")
 	if *trace {
 		w.t.Logf("%s (%d ms)\n%s", w.lastCommand, time.Since(began).Milliseconds(), &errs)
 	}
-	return status, out.String(), errs.String()
+	return status, out.String(), progressLine.ReplaceAllString(errs.String(), "")
 }
+
+// progressLine matches what a command prints only if it has run for some time.
+var progressLine = regexp.MustCompile(`(?m)^(Step \d+ of \d+|progress after \w+): .*\n`)
 
 // list runs a command that prints tab-separated rows, and their header on standard error.
 func (w *waybill) list(args ...string) []row {

@@ -124,6 +124,7 @@ func TestReleases(t *testing.T) {
 		}
 		if isPrevious(t, released) {
 			run("NightlyRunAfterRollback", testNightlyRunAfterRollback)
+			run("WaitingLabels", testWaitingLabels)
 			run("WorkerUsesNoSkippedAlternative", testWorkerUsesNoSkippedAlternative)
 		}
 		// A process of these releases that is still running after the upgrade must not damage newer data.

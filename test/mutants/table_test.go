@@ -712,6 +712,18 @@ var table = []mutant{
 		"./reconcile", "TestJudge/NumberUsedAgainYearsLater",
 		"carriers use numbers again",
 	},
+	{
+		"a label that was learned late counts as already summed", "reconcile/evaluate/waiting.go",
+		one(`unbilled_before AND call_id <= @last_call AND`, `unbilled_before AND`),
+		"./reconcile/evaluate", "TestNightsInTinyRangesEqualFull",
+		"the accrual would lack a recovered label",
+	},
+	{
+		"an unfinished night's results are visible", "reconcile/internal/record/record.go",
+		one("`(r.added_by > ` + run + `) IS NOT TRUE AND (", "`("),
+		"./reconcile/evaluate", "TestAnInterruptedNightChangesNothing",
+		"a close or a claim would mix two nights",
+	},
 	// Callers.
 	{
 		"the client takes an answer that it cannot read for a refusal", "client/errors.go",

@@ -62,8 +62,8 @@ func (l *Line) values() []any {
 	}
 }
 
-// Lines brings archived invoice lines back for one transaction, in a temporary table. The transaction must have one
-// snapshot, or a line that is archived meanwhile would be missed or seen twice.
+// Lines brings archived invoice lines back, in a temporary table. A query must have the same snapshot as the [Lines.Load]
+// for it, or a line that is archived meanwhile would be missed or seen twice.
 type Lines struct {
 	tx     pgx.Tx
 	loaded []int32
@@ -78,6 +78,14 @@ func (l *Lines) Relation() string {
 		return `invoice_lines`
 	}
 	return `(TABLE invoice_lines UNION ALL TABLE loaded_lines)`
+}
+
+// Loaded returns the table that has only the loaded lines, or "" if there are none. l may be nil.
+func (l *Lines) Loaded() string {
+	if l == nil || len(l.loaded) == 0 {
+		return ""
+	}
+	return `loaded_lines`
 }
 
 // Load adds the lines of the files f that meet a condition, unless it has them. If indexed is true in the first call

@@ -208,3 +208,9 @@ type InvoiceDetail struct {
 
 // RoutinePrefix precedes the cause in the outcome of a routine difference in reconcile_results.
 const RoutinePrefix = "routine "
+
+// Published returns a condition that a row "r" of reconcile_results belongs to the run with a number, and not to an earlier or
+// an unfinished one.
+func Published(run string) string {
+	return `(r.added_by > ` + run + `) IS NOT TRUE AND (r.removed_by <= ` + run + `) IS NOT TRUE`
+}
