@@ -6,8 +6,8 @@ RELEASE_TREES := $(RELEASES:%=$(CACHE)/release-%)
 
 # Without the history, the tests that need the previous release skip themselves.
 PREVIOUS_TREE := $(shell git cat-file -e $(PREVIOUS_COMMIT) 2>/dev/null && echo $(CACHE)/release-$(PREVIOUS_COMMIT))
-test-long chaos pgbouncer compat drills: $(PREVIOUS_TREE)
-test-long chaos pgbouncer compat drills: export PREVIOUS_RELEASE = $(PREVIOUS_TREE)
+test-long chaos pgbouncer compat drills bench-reconcile: $(PREVIOUS_TREE)
+test-long chaos pgbouncer compat drills bench-reconcile: export PREVIOUS_RELEASE = $(PREVIOUS_TREE)
 
 APIDIFF_VERSION := v0.0.0-20261121134650-e1094eeca1b5
 OASDIFF_VERSION := v1.39.0

@@ -47,8 +47,10 @@ bin/bench:
 		go build -o ../bin/bench-dbos ./dbos && go build -o ../bin/bench-carrier ./carrier
 
 LINES ?= 200000
-bench-reconcile: bin/dev ## Time a first reconciliation, a later night and a close (LINES=200000)
+PARCELS ?= 1000000
+bench-reconcile: bin/dev ## Time a first reconciliation, a later night and a close (LINES=200000), and one large night (PARCELS=1000000)
 	$(WITH_POSTGRES) go test -tags size ./internal/cli/reconcile -run '^TestSize$$' -count=1 -v -timeout 60m -args -size.lines=$(LINES)
+	$(WITH_POSTGRES) go test -tags size ./internal/cli/reconcile -run '^TestLargeNight$$' -count=1 -v -timeout 60m -args -size.parcels=$(PARCELS)
 
 OVERLOAD ?= 60s
 overload: ## Offer twice the capacity, then take the carrier down (OVERLOAD=60s)
