@@ -62,11 +62,10 @@ func (e *edges) mustRun(mode Mode, day invoice.Date, r Request) results {
 	return got
 }
 
-func (e *edges) requireNightEqualsFull(day invoice.Date, after string) results {
+func (e *edges) requireNightEqualsFull(day invoice.Date, after string) {
 	e.t.Helper()
 	full := e.mustRun(DryRun, day, Request{})
 	require.Equal(e.t, full, e.mustRun(Keep, day, Request{Incremental: true}), "day %d after %s", day, after)
-	return full
 }
 
 // buy adds labels that no invoice bills, with their intents, keys and calls.
