@@ -27,7 +27,7 @@ import (
 var sizeParcels = flag.Int("size.parcels", 1_000_000, "the labels and billed parcels of TestLargeNight")
 
 // parcelsPerGiB keeps a file within the limit of release 0.7.0.
-const parcelsPerGiB = 350_000
+const parcelsPerGiB = 340_000
 
 // TestLargeNight measures the nights of one UPS account, with this build and with the previous release. It asserts only the
 // amounts. It reads the CPU time of the whole server, so it must run alone.
