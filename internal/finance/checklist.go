@@ -25,6 +25,7 @@ type Warning struct {
 var checks = []func(*closing, context.Context) ([]Warning, error){
 	(*closing).checkFirstMonth,
 	(*closing).checkRuns,
+	(*closing).checkUnevaluatedFiles,
 	(*closing).checkUnreadFiles,
 	(*closing).checkMissingInvoices,
 	(*closing).checkUnpricedLabels,

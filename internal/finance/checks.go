@@ -68,6 +68,22 @@ func (c *closing) checkRuns(ctx context.Context) ([]Warning, error) {
 	}), nil
 }
 
+// checkUnevaluatedFiles finds the invoices that a run has imported before it was interrupted. The journal books them, but they
+// have no stored findings yet.
+func (c *closing) checkUnevaluatedFiles(ctx context.Context) ([]Warning, error) {
+	rows, _ := c.db.Query(ctx, `
+		SELECT DISTINCT f.name
+		FROM invoices i JOIN invoice_files f USING (file_id) JOIN reconcile_checkpoints r ON r.carrier = i.carrier
+		WHERE i.invoice_id > r.last_copy AND NOT r.skipped AND NOT i.superseded AND i.invoice_date <= `+day("$1")+`
+			AND f.sha256 NOT IN (SELECT sha256 FROM invoice_withdrawals)
+		ORDER BY 1`, int32(c.month.LastDay()))
+	files, err := pgx.CollectRows(rows, pgx.RowTo[string])
+	return warnIf(len(files) > 0, Warning{
+		"not_reconciled", fmt.Sprintf("%s imported after the last finished reconciliation: %s.", counted(len(files), "file was", "files were"), listed(files)),
+		"Run the reconciliation again and review its findings, because the journal already includes these invoices.",
+	}), err
+}
+
 // The findings that need review, and those among them that are about content which could not be read.
 const (
 	needsReview = `state IN ('new', 'open') AND severity <> 'info' AND carrier NOT IN (SELECT carrier FROM reconcile_checkpoints WHERE skipped)`

@@ -2,15 +2,19 @@ package reconcile
 
 import (
 	"os"
+	"path/filepath"
 	"strings"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
 	"waybill/internal/finance"
 	"waybill/internal/operations/grants"
 	"waybill/internal/platform/command"
+	"waybill/reconcile/invoice"
+	"waybill/reconcile/store"
 	"waybill/test/testdb"
 )
 
@@ -192,4 +196,24 @@ func TestChecklistOmitsTheFindingsOfLaterOrders(t *testing.T) {
 	require.Contains(t, b.command("close", "2015-03", "--preview").stderr, "1 finding still needs review.")
 	b.exec(`UPDATE label_intents SET created_at = '2015-04-01T00:00:00Z'`)
 	require.NotContains(t, b.command("close", "2015-03", "--preview").stderr, "still needs review")
+}
+
+func TestCloseWarnsOfAnInvoiceThatAnInterruptedNightImported(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.buy(label{n: 1})
+	b.bill("I1", "2015-03-09", "freight 1 8.40")
+	config := b.nightlyConfig("")
+	b.nightly(config, 31)
+	b.bill("I2", "2015-03-16", "freight 1 8.40")
+	file, err := os.Open(filepath.Join(b.in, "I2.csv"))
+	require.NoError(t, err)
+	defer func() { require.NoError(t, file.Close()) }()
+	_, err = store.New(b.pool).Ingest(t.Context(), store.Ingestion{Name: "I2.csv", Content: file, Received: invoice.DateOf(bought, time.UTC)})
+	require.NoError(t, err)
+
+	const warning = "1 file was imported after the last finished reconciliation: I2.csv."
+	require.Contains(t, b.command("close", "2015-03", "--preview").stderr, warning)
+	b.nightly(config, 31)
+	require.NotContains(t, b.command("close", "2015-03", "--preview").stderr, "was imported")
 }
