@@ -183,6 +183,16 @@ func (st *stage) cleanUp() error {
 // orders makes order ids.
 var orders atomic.Int64
 
+// playUntilBroken plays a cell up to three times if it passes without reaching its fault. Real time counts on a story's clock,
+// so a story that stalls for two seconds polls once less, and misses a fault at its last poll.
+func (st *stage) playUntilBroken(c cell) outcome {
+	o := st.play(c)
+	for tries := 1; tries < 3 && !o.broken && o.failure == ""; tries++ {
+		o = st.play(c)
+	}
+	return o
+}
+
 // play plays a cell.
 func (st *stage) play(c cell) outcome {
 	began := time.Now()

@@ -56,7 +56,7 @@ func (th *theatre) playAll(t *testing.T, cells []cell) []outcome {
 	for _, st := range *th {
 		playing.Go(func() {
 			for i := range queue {
-				outcomes[i] = st.play(cells[i])
+				outcomes[i] = st.playUntilBroken(cells[i])
 			}
 		})
 	}
