@@ -115,7 +115,9 @@ func (p pages) query(first bool) string {
 		query += fmt.Sprintf(`, write_%d AS (%s)`, i, write)
 	}
 	return query + `
-		SELECT count(*), (SELECT jsonb_build_array(` + list(names) + `)::text FROM page ORDER BY ` + list(descending) + ` LIMIT 1) FROM page`
+		SELECT count(*), (
+			SELECT jsonb_build_array(` + list(names) + `)::text FROM (SELECT ` + list(names) + ` FROM page ORDER BY ` + list(descending) + ` LIMIT 1) AS last
+		) FROM page`
 }
 
 // inIndexOrder keeps Postgres from reading and sorting all rows for each page if its statistics say that they are few.

@@ -101,8 +101,9 @@ func (e *evaluation) seedOpen(ctx context.Context) error {
 
 // seedCopies returns a step that lists the keys on some copies.
 func (e *evaluation) seedCopies(ids []int64) step {
+	const numbers = `tracking_no, master_no, carrier_label_id`
 	return e.overLines(ids, pages{
-		columns: `tracking_no, master_no, carrier_label_id`, writes: []string{addKeys(`SELECT DISTINCT ` + lineKey + ` FROM page s`)},
+		columns: numbers, writes: []string{addKeys(`SELECT ` + lineKey + ` FROM (SELECT DISTINCT ` + numbers + ` FROM page) AS s`)},
 	})
 }
 
