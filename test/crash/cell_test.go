@@ -172,12 +172,33 @@ const cellsKept = 100
 
 // cleanUp prepares the stage for its next cell.
 func (st *stage) cleanUp() error {
+	if err := st.awaitSessions(); err != nil {
+		return err
+	}
 	sql := "DELETE FROM " + strings.Join(sharedTables, "; DELETE FROM ")
 	if st.played++; st.played%cellsKept == 0 {
 		sql = "TRUNCATE label_intents, idempotency_keys, labels, " + strings.Join(sharedTables, ", ") + " CASCADE"
 	}
 	_, err := st.db.Exec(ctx, sql)
 	return err
+}
+
+// awaitSessions waits for the transactions of the ended processes. The server goes on with a statement after its client has
+// left, and that could deadlock with the clean-up or write after it.
+func (st *stage) awaitSessions() error {
+	for deadline := time.Now().Add(hung); ; <-time.After(time.Millisecond) {
+		var running *string
+		err := st.db.QueryRow(ctx, `
+			SELECT min(query) FROM pg_stat_activity
+			WHERE datname = current_database() AND backend_type = 'client backend' AND xact_start IS NOT NULL AND pid <> pg_backend_pid()`,
+		).Scan(&running)
+		if err != nil || running == nil {
+			return err
+		}
+		if time.Now().After(deadline) {
+			return fmt.Errorf("a transaction outlives its process: %s", *running)
+		}
+	}
 }
 
 // orders makes order ids.
