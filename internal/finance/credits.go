@@ -56,9 +56,16 @@ func (b Books) UndoCredit(ctx context.Context, id string, by Signature) (out All
 	if out.Credit, out.Changed, err = store.New(b.DB).UndoCredit(ctx, id, by.Actor, by.Why); err != nil {
 		return out, err
 	}
-	if out.Stale = b.refresh(ctx, out.Credit.Carrier); !out.Credit.Recorded {
-		out.Credit, err = store.New(b.DB).Credit(ctx, id)
+	if out.Stale = b.refresh(ctx, out.Credit.Carrier); out.Credit.Recorded {
+		return out, nil
 	}
+	after, err := store.New(b.DB).Credit(ctx, id)
+	if errors.Is(err, store.ErrNotFound) {
+		// A credit is no longer listed once its own parcel's charges explain all of it.
+		out.Credit.AllocatedCents, out.Credit.RebateCents = out.Credit.Cents, 0
+		return out, nil
+	}
+	out.Credit = after
 	return out, err
 }
 

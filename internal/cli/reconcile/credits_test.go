@@ -306,6 +306,24 @@ func TestOneCreditForSeveralFindings(t *testing.T) {
 	require.Equal(t, []string{"C1 144.00 0.00 0.00 144.00"}, b.credits())
 }
 
+func TestUndoneCreditReturnsToItsOwnParcel(t *testing.T) {
+	t.Parallel()
+	b, config := overbilled(t)
+	b.buy(label{n: 2, cents: 1000})
+	b.bill("C1", "2015-03-20", "adjustment 2 -100.00")
+	b.nightly(config, 31)
+	id, _ := b.credit("C1")
+	b.must("credits", "allocate", id, b.findingID("over_billed", "I1"), "--why=letter")
+	b.bill("I2", "2015-03-16", "freight 2 110.00")
+	b.nightly(config, 31)
+
+	undone := b.command("credits", "undo", id, "--why=wrong finding")
+	require.Equal(t, exitClean, undone.status, undone.stderr)
+	require.Contains(t, undone.stderr, "has 0.00 USD left to allocate")
+	require.Empty(t, b.credits())
+	require.Contains(t, b.owed(), "I1 100.00 50.00")
+}
+
 func (b *bundle) reverseFirstPayment() {
 	b.t.Helper()
 	b.must("payments", "reverse", strings.Fields(b.must("payments", "list"))[0], "--why=never paid")
