@@ -209,6 +209,7 @@ func (t *truth) allocatable() []*line {
 
 // uses returns how much of a credit settles charges, automatically and through the clerk, and how much is a rebate.
 func (w *world) uses(credit *line, t *truth) (automatic, byClerk, rebate int64) {
+	automatic = t.returnedExcess(credit)
 	for _, s := range t.settlements {
 		if s.credit == credit && s.by == nil {
 			automatic += s.net + s.tax

@@ -39,6 +39,21 @@ func (t *truth) approvedExcess(b *balance) (cents int64) {
 	return cents
 }
 
+// returnedExcess returns the part of a credit, with its tax, that gives back an excess which the allowance has approved.
+// Only what the credit has left after it has settled faults can do that.
+func (t *truth) returnedExcess(credit *line) (cents int64) {
+	left := credit.credited()
+	for _, s := range t.settlements {
+		if s.credit == credit {
+			left -= s.net + s.tax
+		}
+	}
+	for _, f := range only(t.routine, func(f *fault) bool { return f.line.balance == credit.balance }) {
+		cents += prorate(credit.credited(), min(f.net, -credit.net), -credit.net)
+	}
+	return min(cents, left)
+}
+
 // smallDifferences returns the fault of an invoice that overbills all of its parcels within their allowances. It is
 // their sum, less the credits for single parcels, plus the tax on that rest.
 func (t *truth) smallDifferences(b *bill) *fault {

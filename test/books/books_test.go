@@ -46,6 +46,8 @@ type play struct {
 	reopened []closedMonth // the closes that were undone
 	turns    map[string]int
 	outgrown bool // an amount has exceeded its decision
+
+	lastChange int64 // the latest row of finding_changes before this step
 }
 
 func newPlay(t *testing.T, seed uint64, seen *events) *play {

@@ -96,11 +96,6 @@ func (p *play) decideFaults(findings []row) *truth {
 			p.decide(f, action)
 		}
 		p.reconcile(args...)
-		// A reopened excess that fits the allowance stays withheld until the next evaluation.
-		now := p.truth(p.today)
-		if action == "reopen" && slices.ContainsFunc(chosen[action], func(f *fault) bool { return f.isExcess() && now.find(f.claim) == nil }) {
-			p.runNight()
-		}
 		t = p.afterStep()
 	}
 	for _, f := range chosen["credit"] {
@@ -260,12 +255,6 @@ func (p *play) withdrawAndRestore() {
 		}
 		p.reconcile("files", action, b.fileName(), "--why", "mistake", "--actor", "clerk")
 		b.withdrawn = !b.withdrawn
-		// An excess that loses its credit is reopened. If it fits the allowance, it stays withheld until the next evaluation.
-		if b.withdrawn && slices.ContainsFunc(p.truth(p.today).routine, func(f *fault) bool {
-			return slices.ContainsFunc(p.allocations, func(a *allocation) bool { return a.claim == f.claim && a.credit != nil && a.credit.invoice == b })
-		}) {
-			p.runNight()
-		}
 		p.afterStep()
 		p.seen.addIf(b.wrong, action+" wrong file")
 		p.seen.addIf(!b.wrong, action+" right file")

@@ -164,7 +164,7 @@ func (p *play) markCredited(f *fault, id string) {
 func (p *play) offeredCreditsOfLabels(t *truth) []*line {
 	offered := testdb.Column[string](p.t, p.pool, `SELECT concat_ws(' ', invoice_date, tracking_no, cents) FROM invoice_credits`)
 	return only(t.lines, func(l *line) bool {
-		return l.balance.label != nil && slices.Contains(offered, fmt.Sprint(l.invoice.date, " ", l.tracking(), " ", l.credited()))
+		return l.balance.label != nil && slices.Contains(offered, fmt.Sprint(l.invoice.date, " ", l.tracking(), " ", l.credited()-t.returnedExcess(l)))
 	})
 }
 
@@ -192,10 +192,10 @@ func (p *play) undoCredit() {
 	p.afterStep()
 }
 
-func (w *waybill) creditID(credit *line) string {
+func (p *play) creditID(credit *line) string {
 	a := credit.balance.account
-	return w.queryID(`SELECT credit_id FROM invoice_credits WHERE (account, currency, invoice_date, tracking_no, cents) = ($1, $2, $3::date, $4, $5)`,
-		a.number, a.currency, credit.invoice.date.String(), credit.tracking(), credit.credited())
+	return p.queryID(`SELECT credit_id FROM invoice_credits WHERE (account, currency, invoice_date, tracking_no, cents) = ($1, $2, $3::date, $4, $5)`,
+		a.number, a.currency, credit.invoice.date.String(), credit.tracking(), credit.credited()-p.truth(p.today).returnedExcess(credit))
 }
 
 func (w *waybill) recordedID(a *allocation) string {

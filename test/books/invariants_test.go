@@ -13,6 +13,9 @@ import (
 func (p *play) afterStep() *truth {
 	t, step := p.truth(p.today), "after `"+p.lastCommand+"`"
 	p.reviewDecisions(t)
+	if p.reopenedRoutineExcess(t) {
+		p.runNight()
+	}
 
 	excesses := testdb.Column[string](p.t, p.pool, excessQuery)
 	require.Empty(p.t, excesses, "%s: %s", p.today, step)
@@ -21,6 +24,16 @@ func (p *play) afterStep() *truth {
 	listed, _ := p.reconcile("invoices")
 	p.requireAmounts(t.invoiceAmounts(), invoiceAmounts(parseTable(p.t, listed, ','), "held", "approved"), "invoices "+step)
 	return t
+}
+
+// reopenedRoutineExcess reports whether the last step reopened the finding of an excess that fits the allowance. Such an
+// excess stays withheld until the next evaluation.
+func (p *play) reopenedRoutineExcess(t *truth) bool {
+	reopened := testdb.Column[string](p.t, p.pool, `
+		SELECT split_part(tracking_no, '`+pieceSuffix+`', 1) FROM finding_changes c JOIN findings f USING (finding_id)
+		WHERE change_id > $1 AND c.state = 'open' AND f.state = 'open' AND c.why <> 'found again'`, p.lastChange)
+	p.lastChange = testdb.Value[int64](p.t, p.pool, `SELECT coalesce(max(change_id), 0) FROM finding_changes`)
+	return slices.ContainsFunc(t.routine, func(f *fault) bool { return slices.Contains(reopened, f.line.balance.tracking) })
 }
 
 const standingAllocations = `
