@@ -1057,14 +1057,15 @@ CREATE TABLE public.label_pieces (
     CONSTRAINT label_pieces_piece_no_check CHECK ((piece_no > 0))
 );
 
--- internal/order/wave: The labels that have joined a wave or have been printed.
+-- internal/order/wave: The labels that have joined a wave, have been printed, or have an acknowledged departure.
 CREATE TABLE public.label_prints (
     label_id uuid NOT NULL,
     wave_no bigint,
     "position" integer,
     printed_at timestamp with time zone,
     printed_by text,
-    pulled_at timestamp with time zone
+    pulled_at timestamp with time zone,
+    acknowledged_at timestamp with time zone
 );
 
 -- internal/operations/lineage: What each running process remembers about the database, which tells a failover from a restore.

@@ -46,6 +46,9 @@ type Parcel struct {
 	Delivery string
 	Scanned  bool
 
+	// Left is true if the carrier has scanned the parcel although it is stopped. Acknowledged is true once a supervisor has seen that.
+	Left, Acknowledged bool
+
 	// Wave is 0 if the label is in no wave. PrintedAt and PrintedBy describe its first print in the console.
 	Wave      int64
 	PrintedAt *time.Time
@@ -121,6 +124,7 @@ func (s Store) Load(ctx context.Context, ids []uuid.UUID, personal bool) ([]Parc
 			coalesce(i.end_reason, '') AS "end", coalesce(i.carrier_code, '') AS carrier_code,
 			coalesce(CASE WHEN $2 THEN i.carrier_message END, '') AS carrier_message,
 			coalesce(scan.status, '') AS delivery, scan.state IS NOT NULL AS scanned,
+			scan.state IS NOT NULL AND `+leftSQL+` AS "left", p.acknowledged_at IS NOT NULL AS acknowledged,
 			coalesce(p.wave_no, 0) AS wave, p.printed_at, coalesce(p.printed_by, '') AS printed_by, coalesce(p.position, 0) AS position,
 			(l.label_format = 'zpl') IS TRUE AS zpl, `+cautionsSQL+` AS cautions, (l.held AND l.held_by_operator) IS TRUE AS held_by_operator,
 			CASE WHEN scan.state IS NULL THEN `+shippable.ConfirmationsOf("l")+` END AS confirmations,

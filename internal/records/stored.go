@@ -2,16 +2,12 @@ package records
 
 import (
 	"context"
-	"fmt"
 	"maps"
 	"slices"
 	"strings"
 	"time"
 
-	"github.com/jackc/pgx/v5/pgxpool"
-
 	"waybill/internal/contract/shippable"
-	"waybill/internal/platform/bykey"
 	"waybill/internal/platform/derived"
 )
 
@@ -43,34 +39,6 @@ func memberships() string {
 		}
 	}
 	return strings.Join(parts, ` UNION ALL `)
-}
-
-// RepairViews returns a periodic task that covers for release 0.6.0 during a direct upgrade. That release refreshes [StoredViews]
-// without knowing the stops below, so their parcels would be in no list although waves leave them out. The task refreshes them
-// when it starts, and then only if an API of that release or an outdated worker has been running since its last call.
-func RepairViews(db *pgxpool.Pool) func(context.Context) error {
-	due := true
-	return func(ctx context.Context) error {
-		var running bool
-		err := db.QueryRow(ctx, `
-			SELECT EXISTS (SELECT FROM live_processes WHERE release = '0.6.0') OR EXISTS (SELECT FROM earlier_release_accounts)`).Scan(&running)
-		if due = due || running; err != nil || !due {
-			return err
-		}
-		if _, err := db.Exec(ctx, `
-			INSERT INTO stale_marks (id, target)
-			SELECT id, 'order_views' FROM (
-				SELECT intent_id FROM labels WHERE `+bykey.VoidState+` = 'refused' AND bought_at > `+recentStart+`
-				UNION SELECT intent_id FROM labels WHERE released_at > `+recentStart+` AND (hold_released OR void_state || '' = 'refused')
-				UNION SELECT intent_id FROM carrier_calls WHERE actor IS NOT NULL AND recorded_at > `+recentStart+` AND reason = $1
-			) AS stopped,
-			LATERAL (SELECT * FROM label_intents WHERE intent_id = stopped.intent_id LIMIT 1) AS i,
-			LATERAL (SELECT i.intent_id UNION ALL SELECT v.intent_id FROM `+shippable.Versions("i")+`) AS versions (id)`, shippable.ParcelStopped); err != nil {
-			return fmt.Errorf("marking stopped parcels: %w", err)
-		}
-		due = running
-		return nil
-	}
 }
 
 // catchUp brings a stored view up to date for the orders since a time.

@@ -1,6 +1,7 @@
 package records
 
 import (
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -9,11 +10,12 @@ import (
 )
 
 // After a direct upgrade, a worker of 0.6.0 buys nothing, but it still refreshes the views until it is stopped.
-func TestViewsAreRepairedWhileRelease060Runs(t *testing.T) {
+func TestViewsAreRepairedWhileAnEarlierReleaseRuns(t *testing.T) {
 	t.Parallel()
-	for program, networks := range map[string]any{"api": nil, "worker": "{}"} {
-		t.Run(program, func(t *testing.T) {
+	for process, networks := range map[string]any{"api 0.6.0": nil, "worker 0.6.0": "{}", "api 0.7.0": nil, "worker 0.7.0": "{}"} {
+		t.Run(process, func(t *testing.T) {
 			t.Parallel()
+			program, release, _ := strings.Cut(process, " ")
 			db := testdb.New(t)
 			testdb.Exec(t, db, `
 				WITH i AS (
@@ -33,7 +35,7 @@ func TestViewsAreRepairedWhileRelease060Runs(t *testing.T) {
 
 			testdb.Exec(t, db, `
 				INSERT INTO processes (process_id, program, version, release, host, accounts, defaults, document_store, webhook_networks, seen_at)
-				VALUES (gen_random_uuid(), $1, '', '0.6.0', '', '{"sim": {}}', '', '', $2::text::inet[], now() + interval '1 hour')`, program, networks)
+				VALUES (gen_random_uuid(), $1, '', $3, '', '{"sim": {}}', '', '', $2::text::inet[], now() + interval '1 hour')`, program, networks, release)
 			require.True(t, repairs(), "while the process runs")
 			testdb.Exec(t, db, `UPDATE processes SET seen_at = now() - interval '1 hour'`)
 			require.True(t, repairs(), "once after it has stopped")

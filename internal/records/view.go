@@ -26,6 +26,7 @@ const (
 	Exceptions        View = "exceptions"
 	Stalled           View = "stalled"
 	ToPull            View = "to_pull"
+	Left              View = "left"
 	Unconfirmed       View = "unconfirmed"
 
 	// These views select purchases and voids, whatever has become of their parcels.
@@ -100,6 +101,7 @@ var views = map[View]viewSQL{
 	Exceptions:        {condition: statusIs("exception", "returned"), expiry: never},
 	Stalled:           {condition: statusIs("stalled"), expiry: never},
 	ToPull:            {condition: labelIs(ToPullSQL), expiry: stoppedAt + ` + ` + days(pullDays)},
+	Left:              {condition: labelIs(UnacknowledgedSQL), expiry: latest(firstScan) + ` + ` + days(pullDays)},
 	Unconfirmed:       {condition: labelIs(UnconfirmedSQL), expiry: unconfirmedSince + ` + ` + days(RecentDays)},
 
 	Purchased:    {condition: `i.state = 'purchased' AND ` + labelIs(`label_id = i.label_id AND NOT `+shippable.Stopped("l"))},

@@ -41,6 +41,15 @@ async function copy(target) {
   return page.evaluate(() => navigator.clipboard.readText());
 }
 
+// Returns the first text of each matching element, if it takes more than one line.
+function wrapped(selector) {
+  return page.locator(selector).evaluateAll((cells) => cells.filter((cell) => {
+    const range = document.createRange();
+    range.selectNode(cell.firstChild);
+    return range.getClientRects().length > 1;
+  }).map((cell) => cell.firstChild.textContent));
+}
+
 async function inspectLists(url, prefix) {
   for (const path of LISTS) {
     assert.equal((await page.goto(`${url}/${path}`)).status(), 200, path);
@@ -164,17 +173,23 @@ describe('console', () => {
     await page.setViewportSize({ width: 1366, height: 768 });
     await open('orders');
     await see('USPS_GROUND_ADVANTAGE');
-    const wrapped = await page.locator('[data-label=Account] small, [data-label=Recipient]').evaluateAll((cells) => cells.filter((cell) => {
-      const range = document.createRange();
-      range.selectNode(cell.firstChild);
-      return range.getClientRects().length > 1;
-    }).map((cell) => cell.firstChild.textContent));
-    assert.deepEqual(wrapped, []);
+    assert.deepEqual(await wrapped('[data-label=Account] small, [data-label=Recipient]'), []);
 
     await page.locator('[data-label=Account] small, [data-label=Recipient], .status small').evaluateAll((cells) => {
       for (const cell of cells) cell.firstChild.textContent = 'W'.repeat(100);
     });
     await inspect('orders-long-values');
+  });
+
+  test('a tablet shows one row for each order, and breaks no number or service', async () => {
+    await page.setViewportSize({ width: 820, height: 1180 });
+    await open('orders');
+    await see('USPS_GROUND_ADVANTAGE');
+    await page.locator('.tracking code').first().evaluate((code) => { code.textContent = '9400111899223197428490'; });
+    if (process.env.SCREENSHOTS) await page.screenshot({ path: `${process.env.SCREENSHOTS}/820-orders.png` });
+    assert.deepEqual(await wrapped('[data-label=Account] small, .tracking code'), []);
+    const bottoms = await page.locator('.orders tbody tr').evaluateAll((rows) => rows.map((row) => row.getBoundingClientRect().bottom));
+    assert.ok(bottoms.filter((bottom) => bottom <= 1180).length >= 10);
   });
 
   test("the overview adds up the sample's orders, in any time zone", async (t) => {

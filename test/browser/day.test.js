@@ -156,6 +156,7 @@ test('a supervisor and a support desk work through a day', async (t) => {
   // The carrier refuses two voids. The cancelled parcel stays stopped, and the other waits for the supervisor.
   await app.refuseVoids();
   await buy(3003, 3003);
+  await buy(3005, 3005);
   await printWave();
   await buy(3004, 3004);
   await search('D-3003');
@@ -177,6 +178,38 @@ test('a supervisor and a support desk work through a day', async (t) => {
   await page.goto(`${app.url}/orders?shop=day`);
   await link('Print the next labels').click();
   await see('No labels are waiting for a wave');
+
+  // Both roles see on the first screen whether each parcel may ship.
+  for (const role of ['support', 'operator']) {
+    await signIn({ url: app.url, key: app.createKey(`first-screen-${role}`, role) });
+    for (const [n, name, tone, text] of [
+      [3004, 'refused', 'warn', 'Keep this parcel back'], [3003, 'cancelled', 'bad', 'Do not ship this parcel'], [3005, 'ordinary', 'good', 'This parcel may ship'],
+    ]) {
+      await search(trackingNos.get(n));
+      for (const [width, height] of [[1366, 768], [820, 1180], [390, 664]]) {
+        await page.setViewportSize({ width, height });
+        const verdict = page.locator(`#verdict.${tone}`).filter({ hasText: text });
+        const box = await verdict.boundingBox();
+        assert.ok(box.y >= 0 && box.y + box.height <= height, `${name} for ${role} at ${width}px`);
+        if (process.env.SCREENSHOTS) await page.screenshot({ path: `${process.env.SCREENSHOTS}/${width}-first-screen-${name}-${role}.png` });
+      }
+      if (name === 'ordinary') assert.equal(await page.locator('main :is(.warn, .bad)').filter({ visible: true }).count(), 0);
+    }
+  }
+
+  // The cancelled parcel leaves anyway.
+  app.sql(`
+    INSERT INTO label_tracking (label_id, carrier, caller_id, ship_date, ships_at, rank, state, scan_recorded_at)
+    SELECT label_id, carrier, caller_id, now(), now(), 1, 'scanned', now() FROM labels WHERE tracking_no = '${trackingNos.get(3003)}'
+    ON CONFLICT (label_id) DO UPDATE SET state = 'scanned', scan_recorded_at = now()`);
+  await page.goto(app.url);
+  await page.getByRole('listitem').filter({ hasText: '1 parcel stopped, but scanned' }).getByRole('link').click();
+  assert.deepEqual(await page.locator('#left code').allInnerTexts(), [trackingNos.get(3003)]);
+  await inspect('day-left');
+  await page.locator('#left').getByLabel('Select all').check();
+  await button('Acknowledge selected').click();
+  await see('1 label acknowledged.');
+  assert.equal(await page.locator('#left').count(), 0);
 
   await signIn({ url: app.url, key: app.createKey('desk', 'support') });
   await search(`Buyer${SCANNED}@example.com`);

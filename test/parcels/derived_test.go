@@ -41,7 +41,7 @@ func (w *warehouse) checkDerived() {
 	for view, want := range map[records.View]func(*version) bool{
 		records.NoLabel: is(records.NoLabel), records.ReplacementFailed: is(records.ReplacementFailed), records.OnHold: is(records.OnHold),
 		records.Voided: func(v *version) bool { return v.void == "voided" },
-		records.ToPull: (*version).toPull, records.Unconfirmed: (*version).unconfirmed,
+		records.ToPull: (*version).toPull, records.Left: (*version).left, records.Unconfirmed: (*version).unconfirmed,
 		records.Replaced: func(v *version) bool {
 			return bought(v) && (is(records.Replaced)(v) || is("cancelled")(v) && v.cancelledBy == "")
 		},

@@ -44,6 +44,13 @@ type version struct {
 
 	scanned, printed, pulled, inWave, manifested bool
 
+	// replaced is true once a later label has taken its place. voidedWithReplacement is true if that label asked for the latest void.
+	replaced, voidedWithReplacement bool
+
+	// leftAfter has the stops that the parcel's first scan has disregarded: cancellation, void or replacement.
+	leftAfter    map[string]bool
+	acknowledged bool
+
 	// confirmed is true once a supervisor has answered for the label. seen has the later labels of that time.
 	confirmed bool
 	seen      []*version
@@ -84,9 +91,15 @@ func (v *version) sell() {
 	if previous != nil && previous.heldBy == "operator" || current != nil && current.heldBy == "operator" {
 		v.heldBy, v.confirmed = "operator", true
 	}
+	for _, o := range []*version{previous, current} {
+		if o != nil && (live(o) || !o.replaced) {
+			o.replaced, o.voidedWithReplacement, o.leftAfter["replacement"] = true, false, false
+		}
+	}
 	// A parcel that has left keeps its label, unless the caller has clearly meant that one.
 	if v.voidPrevious && current != nil && (current.void == "" || current.spared) && (!current.scanned || current == last(where(v.versions[:v.number-1], bought))) {
 		current.void, current.spared, v.everStopped = "voiding", false, true
+		current.voidedWithReplacement, current.leftAfter["void"] = true, false
 	}
 }
 
@@ -120,7 +133,16 @@ func (v *version) askVoid(by string) {
 	if next := last(v.earlier(live)); v.prints() && v.heldBy == "operator" && next != nil {
 		next.heldBy, next.confirmed = "operator", true
 	}
-	v.void, v.spared = "voiding", false
+	v.void, v.spared, v.voidedWithReplacement, v.leftAfter["void"] = "voiding", false, false, false
+}
+
+// scan is the first that Waybill learns of the parcel's departure. If the news is late, the parcel left soon after its purchase.
+// It had then left before any replacement. Someone who has cancelled or voided it must still hear that they came too late.
+func (v *version) scan(late bool) {
+	v.scanned = true
+	v.leftAfter["cancellation"] = v.cancelledBy != ""
+	v.leftAfter["void"] = v.void != "" && !v.voidedWithReplacement
+	v.leftAfter["replacement"] = v.replaced && !late
 }
 
 func (v *version) release(by string) {
@@ -185,8 +207,14 @@ func (v *version) joinsWave() bool {
 	return v.ships() && !v.unconfirmed() && !v.scanned && !v.printed && !v.inWave
 }
 
-func (v *version) toPull() bool {
-	return v.printed && !v.scanned && !v.pulled && (!v.prints() || v.cancelled())
+func (v *version) stopped() bool { return !v.prints() || v.cancelled() }
+
+func (v *version) toPull() bool { return v.printed && !v.scanned && !v.pulled && v.stopped() }
+
+// left does not depend on a print in the console, because callers print too.
+func (v *version) left() bool {
+	disregarded := v.leftAfter["cancellation"] || v.leftAfter["void"] && !live(v) || v.leftAfter["replacement"]
+	return v.scanned && !v.acknowledged && (v.stopped() && disregarded || v.heldBy != "" && !v.replaced)
 }
 
 // status is what the console shows.

@@ -44,6 +44,7 @@ func (w *warehouse) actions() []action {
 	waiting := func(v *version) bool { return v.state == "waiting" && len(where(v.versions, open)) == 1 }
 	voiding := func(v *version) bool { return v.void == "voiding" }
 	held := func(v *version) bool { return v.heldBy != "" }
+	unscanned := func(v *version) bool { return bought(v) && !v.scanned }
 	return []action{
 		{"order after", 7, func(v *version) bool { return v == last(v.versions) && !open(v) }, func(v *version) { w.orderAny(v.parcel) }},
 		{"sell", 8, open, w.sell},
@@ -61,10 +62,13 @@ func (w *warehouse) actions() []action {
 		{"operator holds", 2, bought, func(v *version) { w.hold(v, "operator") }},
 		{"caller releases", 4, held, func(v *version) { w.release(v, "caller") }},
 		{"operator releases", 2, held, func(v *version) { w.release(v, "operator") }},
-		{"scan", 1, func(v *version) bool { return bought(v) && !v.scanned }, w.scan},
+		{"scan", 1, unscanned, w.scan},
+		{"scan a stopped", 2, func(v *version) bool { return unscanned(v) && !v.ships() }, w.scan},
+		{"scan late", 1, unscanned, w.scanLate},
 		{"print", 1, (*version).prints, w.print},
 		{"confirm", 4, (*version).unconfirmed, w.confirm},
 		{"pull", 1, (*version).toPull, w.pull},
+		{"acknowledge", 1, func(v *version) bool { return v.scanned || v.toPull() }, w.acknowledge},
 	}
 }
 
@@ -116,7 +120,7 @@ func (v *version) submission() outbox.Submission {
 
 func (w *warehouse) order(v *version) {
 	v.versions = append(v.versions, v)
-	v.number, v.state, v.endedStops = len(v.versions), "waiting", map[string]bool{}
+	v.number, v.state, v.endedStops, v.leftAfter = len(v.versions), "waiting", map[string]bool{}, map[string]bool{}
 	answer, err := w.box.Accept(w.t.Context(), v.submission())
 	require.NoError(w.t, err)
 	require.Equal(w.t, outbox.Accepted, answer.Kind, v)
@@ -190,10 +194,18 @@ func (w *warehouse) release(v *version, by string) {
 	v.release(by)
 }
 
-func (w *warehouse) scan(v *version) {
+func (w *warehouse) scan(v *version)     { w.recordScan(v, false) }
+func (w *warehouse) scanLate(v *version) { w.recordScan(v, true) }
+
+// recordScan gives some scans no time, as carriers do that report only a local one.
+func (w *warehouse) recordScan(v *version, late bool) {
+	wasToPull := v.toPull()
 	testdb.Exec(w.t, w.db, `INSERT INTO label_tracking (label_id, carrier, caller_id, ship_date, ships_at, rank) VALUES ($1, 'sim', $2, now(), now(), 1)`, v.labelID, callerID)
-	testdb.Exec(w.t, w.db, `UPDATE label_tracking SET state = 'scanned', scan_recorded_at = now() WHERE label_id = $1`, v.labelID)
-	v.scanned = true
+	testdb.Exec(w.t, w.db, `
+		UPDATE label_tracking AS lt SET state = 'scanned', scan_recorded_at = now(), scanned_at = CASE WHEN $2 THEN l.bought_at WHEN $3 THEN now() END
+		FROM labels AS l WHERE l.label_id = $1 AND lt.label_id = $1`, v.labelID, late, w.chance(2))
+	v.scan(late)
+	require.True(w.t, !wasToPull || v.left() || late && v.replaced, "a scan has taken a box off both lists: %s", v)
 }
 
 func (w *warehouse) print(v *version) {
@@ -214,6 +226,13 @@ func (w *warehouse) confirm(v *version) {
 func (w *warehouse) pull(v *version) {
 	w.ok(w.waves.MarkPulled(w.t.Context(), []uuid.UUID{v.intentID}))
 	v.pulled = true
+}
+
+func (w *warehouse) acknowledge(v *version) {
+	n, err := w.waves.Acknowledge(w.t.Context(), []uuid.UUID{v.intentID})
+	require.NoError(w.t, err)
+	require.Equal(w.t, v.left(), n == 1, v)
+	v.acknowledged = v.acknowledged || v.left()
 }
 
 func (w *warehouse) takeWave() {

@@ -24,6 +24,7 @@ const (
 	Release     Action = "intent.release"    // The subject is the intent's id.
 	Confirm     Action = "intent.confirm"    // The subject is the intent's id.
 	Pull        Action = "intent.pull"       // The subject is the intent's id.
+	Departure   Action = "intent.departure"  // The subject is the intent's id.
 	Import      Action = "invoice.import"    // The subject is the file's name.
 	Withdraw    Action = "invoice.withdraw"  // The subject is the file's name.
 	Restore     Action = "invoice.restore"   // The subject is the file's name.

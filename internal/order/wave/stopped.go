@@ -35,6 +35,15 @@ func (s Service) MarkPulled(ctx context.Context, intents []uuid.UUID) (int, erro
 		RETURNING (SELECT intent_id FROM labels WHERE label_id = p.label_id)`)
 }
 
+// Acknowledge takes the intents' labels off the list of stopped parcels that have left, and returns how many were on it.
+func (s Service) Acknowledge(ctx context.Context, intents []uuid.UUID) (int, error) {
+	return s.decide(ctx, audit.Departure, intents, `
+		INSERT INTO label_prints AS p (label_id, acknowledged_at)
+		SELECT label_id, now() FROM labels AS l WHERE intent_id = ANY ($1) AND `+records.UnacknowledgedSQL+`
+		ON CONFLICT (label_id) DO UPDATE SET acknowledged_at = now()
+		RETURNING (SELECT intent_id FROM labels WHERE label_id = p.label_id)`)
+}
+
 // decide runs a statement that returns the intents which it has changed, and audits each.
 func (s Service) decide(ctx context.Context, action audit.Action, intents []uuid.UUID, sql string) (n int, err error) {
 	err = s.locked(ctx, func(tx pgx.Tx) error {

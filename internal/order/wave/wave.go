@@ -1,8 +1,8 @@
 // Package wave records which labels the console has printed, so that no label is skipped or put on two boxes.
 //
-// A label gets a row in label_prints when it joins a wave, or when it is first printed outside one. The queue is the
-// printable labels that have no row. They are found through [Candidates], which also has a label that commits late, is settled
-// after days or is released from a hold.
+// A label gets a row in label_prints when it joins a wave, when it is first printed outside one, or when its departure
+// is acknowledged. The queue is the printable labels that have no row. They are found through [Candidates], which also has a label
+// that commits late, is settled after days or is released from a hold.
 //
 // Taking a wave and printing it are separate steps. A label stays outstanding in its wave until its document has been handed
 // over, so a wave that was abandoned or only partly printed stays visible.

@@ -61,6 +61,7 @@ func visits(v *visitor) []visit {
 		{"POST /waves/skip", "/waves/skip", "operator", 303, []string{"before", "2015-01-01T00:00", "why", markup}},
 		{"POST /labels/{id}/hold", "/labels/" + label + "/hold", "operator", 303, []string{"seen", "1", "why", markup}},
 		{"POST /labels/confirm", "/labels/confirm", "operator", 409, []string{"item", label}},
+		{"POST /labels/acknowledge", "/labels/acknowledge", "operator", 409, []string{"item", label}},
 		{"POST /labels/pulled", "/labels/pulled", "operator", 409, []string{"item", label}},
 		{"POST /labels/release", "/labels/release", "operator", 303, []string{"item", label, "seen." + label, "2", "why", markup}},
 		{"POST /labels/{id}/void", "/labels/" + label + "/void", "operator", 303, []string{"seen", "3", "why", markup}},

@@ -75,7 +75,7 @@ func (p period) charts(edges []time.Time, totals []records.Total) []chart {
 		seconds[i] /= max(labels[i], 1)
 	}
 	return append(all,
-		p.draw(chart{Title: "Failed or cancelled", Tone: "bad"}, edges, series(func(t records.Total) float64 { return t.Unsuccessful }), whole),
+		p.draw(chart{Title: "Ended without a label", Tone: "bad"}, edges, series(func(t records.Total) float64 { return t.Unsuccessful }), whole),
 		p.draw(chart{Title: "Mean time to label", Tone: "info"}, edges, seconds, duration))
 }
 

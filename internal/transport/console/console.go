@@ -124,6 +124,7 @@ func (c *Console) routes() []route {
 		{post, "/labels/release", operator, c.once(c.releaseLabels), false},
 		{post, "/labels/confirm", operator, c.once(c.confirmLabels), false},
 		{post, "/labels/pulled", operator, c.once(c.markPulled), false},
+		{post, "/labels/acknowledge", operator, c.once(c.acknowledgeDepartures), false},
 		{get, "/labels/{id}/files/{no}", operator, c.serveDocument, false},
 		{post, "/labels/{id}/files/{no}", operator, c.serveDocument, false},
 

@@ -9,8 +9,8 @@ import (
 	"waybill/internal/records"
 )
 
-// dockViews are the lists that End of day shows, because a supervisor must act on them before the pickup.
-var dockViews = []records.View{records.ToPull, records.Unconfirmed}
+// dockViews are the lists that End of day shows, because a supervisor must act on them.
+var dockViews = []records.View{records.Left, records.ToPull, records.Unconfirmed}
 
 // dockList is the oldest parcels of a view. More is true if the view has others.
 type dockList struct {
@@ -37,6 +37,10 @@ func (c *Console) confirmLabels(r *request) (string, error) {
 
 func (c *Console) markPulled(r *request) (string, error) {
 	return r.decideSelected("marked as pulled", c.Waves.MarkPulled)
+}
+
+func (c *Console) acknowledgeDepartures(r *request) (string, error) {
+	return r.decideSelected("acknowledged", c.Waves.Acknowledge)
 }
 
 // decideSelected applies a decision to the ticked orders, and says for how many it was still open.

@@ -141,7 +141,7 @@ func (c *Console) showOrder(r *request) error {
 	stoppable := p.State == outbox.Purchased && !p.Archived && label.Standing.CanStopParcel() && label.VoidState != outbox.VoidVoided && !parcels[this].Scanned
 	return c.render(r, "order", "Order "+p.Parcel.Order(), data{
 		"P": &p, "This": parcels[this], "Earlier": earlier, "Later": later, "Parcels": parcels, "Label": label, "Query": r.filterQuery(),
-		"Stoppable": stoppable, "Remaining": remainingLabel(earlier),
+		"Stoppable": stoppable, "Remaining": remainingLabel(earlier), "Verdict": verdictOf(parcels[this], label),
 	})
 }
 

@@ -52,7 +52,7 @@ func TestCancelsAPurchasedOrder(t *testing.T) {
 
 	v.exec(`UPDATE labels SET void_state = 'refused' WHERE label_id = $1`, secondLabel)
 	require.Equal(t, []string{second}, v.listed("/orders?view=void_refused"))
-	require.NotContains(t, v.sees("/orders/"+second, "Repeat void", "must not leave").text(), "Cancel order")
+	require.NotContains(t, v.sees("/orders/"+second, "Repeat void", "Do not ship this parcel", "The order is cancelled").text(), "Cancel order")
 	v.does("/labels/"+secondLabel+"/void", "seen", v.value(`SELECT revision FROM labels WHERE label_id = $1`, secondLabel), "why", "The carrier is back")
 	require.Equal(t, []string{second}, v.listed("/orders?view=voiding"))
 }

@@ -14,8 +14,9 @@ import (
 var orderViews = []string{
 	"=All", "no_label=No label", "replacement_failed=Replacement failed", "replaced=Replaced, not voided",
 	"waiting=Waiting", "in_doubt=In doubt", "on_hold=On hold", "unused=Unused", "shipped=Shipped", "delivered=Delivered",
-	"exceptions=Delivery exception or returned", "stalled=Not moving", "voiding=Void pending", "voided=Voided", "unvoided=Void failed",
-	"void_refused=Void refused", "to_pull=Box to pull", "unconfirmed=Needs confirmation", "purchased=Any valid label", "unsuccessful=Failed or cancelled",
+	"exceptions=Delivery exception or returned", "stalled=Not moving", "voiding=Void pending", "voided=Voided",
+	"void_refused=Void refused", "unvoided=Void in doubt, or discarded label", "to_pull=Box to pull", "left=Stopped, but has left",
+	"unconfirmed=Needs confirmation", "purchased=Any valid label", "unsuccessful=Ended without a label",
 }
 
 func statusName(status string) string {
@@ -48,8 +49,8 @@ func statusNote(p records.Parcel) string {
 	switch {
 	case p.End != "":
 		return endReason(p)
-	case len(p.Confirmations) > 0:
-		return "Needs confirmation"
+	case p.Left:
+		return "Stopped, but has left"
 	case p.Purchase == "void_refused", p.Purchase == "void_in_doubt":
 		return words(p.Purchase)
 	case p.Delivery != "" && p.Delivery != p.Status:
@@ -60,19 +61,6 @@ func statusNote(p records.Parcel) string {
 		return "Printed"
 	}
 	return ""
-}
-
-// cautions explains the codes of [records.Parcel.Cautions].
-var cautions = map[string]string{
-	"earlier_held":    "An earlier version was put on hold, but this label is not on hold. Check that the parcel may leave.",
-	"earlier_printed": "An earlier version was printed. Find the box, and remove the earlier label.",
-	"later_failed":    "An attempt to replace this label failed. Check that the label is still correct.",
-	"later_cancelled": "A later version was cancelled. Check that this label is correct, and that its parcel should still ship.",
-	"later_voided":    "A later label was voided, so this one is current again. Check that it is correct, and that its parcel should still ship.",
-	"void_refused":    "The carrier refused to void this label, so it is still valid. Check that its parcel should still ship.",
-	"hold_released":   "An operator put this label on hold, and the application released it. Check that the parcel may leave.",
-	"being_replaced":  "A later version is being bought. You can print this label, but its parcel should wait for the new one.",
-	"cancelled":       "This parcel is cancelled and must not leave, although its label is not voided.",
 }
 
 // parcelProblem is a line of the overview.
@@ -86,6 +74,7 @@ func (c *Console) parcelProblems(r *request) (problems []parcelProblem, _ error)
 		tone, title, advice string
 		recent              bool
 	}{
+		{records.Left, "bad", "stopped, but scanned by the carrier", "Each has left the warehouse. Ask the carrier to intercept it if it must not arrive.", false},
 		{records.NoLabel, "bad", "without a label", "Correct or cancel each order.", false},
 		{records.ReplacementFailed, "warn", "whose label could not be replaced", "The earlier label will ship unless you cancel its order.", false},
 		{records.ToPull, "bad", "to pull", "These labels were voided, cancelled or replaced after they were printed.", false},

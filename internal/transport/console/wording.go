@@ -21,6 +21,7 @@ var tones = map[string]string{
 	"settled": "good", "prepaid": "good", "credit": "info", "claimed": "info", "partly_credited": "info", "withdrawn": "bad",
 	"revoked": "bad", "no_label": "bad", "replacement_failed": "warn", "void_pending": "info", "shipped": "info", "stalled": "warn", "unused": "warn",
 	"in_transit": "info", "out_for_delivery": "info", "exception": "warn", "delivery_failed": "warn", "returned": "warn",
+	"needs_confirmation": "warn",
 }
 
 // events names timeline entries ("kind.outcome") and audit actions. In a timeline, {carrier} is the account
@@ -73,6 +74,7 @@ var events = map[string]string{
 	"intent.hold":                 "Put label on hold",
 	"intent.confirm":              "Confirmed label",
 	"intent.pull":                 "Pulled box",
+	"intent.departure":            "Acknowledged that a stopped parcel has left",
 	"intent.release":              "Released hold",
 	"wave.create":                 "Created wave",
 	"print.repeat":                "Reprinted labels",
@@ -136,7 +138,7 @@ var withdrawals = map[string]string{
 // changeTitles names the kinds of records.Change that are steps of their own.
 var changeTitles = map[string]string{
 	"replace": "Replaced by a later version", "void": "Void requested", "hold": "Put on hold", "release": "Hold released",
-	"print": "Label printed", "pull": "Box pulled", "manifest": "Added to a manifest",
+	"print": "Label printed", "pull": "Box pulled", "acknowledge": "Departure acknowledged", "manifest": "Added to a manifest",
 }
 
 // fieldNames renames the parts of a JSON pointer, and separates them with spaces.
