@@ -120,6 +120,12 @@ test("the introduction leads to an address's fields and an order's states", asyn
   }
 });
 
+test('an order id is described once', async () => {
+  await page.goto(`${origin}/docs#objects/ErasureRequest`);
+  const row = page.locator('li:has(> .property-heading [id$="/objects/ErasureRequest.order_id"])');
+  assert.equal((await row.innerText()).match(/Your number for the order/g).length, 1);
+});
+
 test('an error links to its cause and remedy', async () => {
   const response = await fetch(`${origin}/v1/labels`);
   const problem = await response.json();

@@ -25,6 +25,8 @@ function groupByTask(contract, tasks) {
 
 const [contract, tasks] = await Promise.all([load('/v1/openapi.json'), load('/docs/assets/tasks.json')]);
 const operationsSorter = groupByTask(contract, tasks);
+// This anyOf only repeats the schema's rules for code generators. Scalar would show it as a menu of identical choices.
+delete contract.components.schemas.OrderId.anyOf;
 repairAccessibility();
 document.getElementById('loading').remove();
 window.Scalar.createApiReference('#reference', {
