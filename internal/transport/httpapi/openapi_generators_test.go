@@ -118,3 +118,44 @@ func walkJSON(at string, node any, visit func(at string, node any)) {
 		}
 	}
 }
+
+// The server treats null in an optional field as omitted, so a generated validator must accept it too.
+func TestContractAcceptsNullInOptionalRequestFields(t *testing.T) {
+	t.Parallel()
+	c := theContract()
+	seen := map[string]bool{}
+	var check func(at string, node any)
+	check = func(_ string, node any) {
+		object, _ := node.(map[string]any)
+		to, _ := object["$ref"].(string)
+		if to == "" || seen[to] {
+			return
+		}
+		seen[to] = true
+		schema := c.at(c.root, strings.Split(strings.TrimPrefix(to, "#/"), "/")...)
+		required, _ := schema.object["required"].([]any)
+		for name, field := range c.all(c.at(schema, "properties")) {
+			if !slices.Contains(required, any(name)) && c.schema(field).Validate(nil) != nil {
+				t.Errorf("%s refuses null in its optional field %s", to, name)
+			}
+		}
+		walkJSON("", schema.object, check)
+	}
+	for _, operation := range c.operations() {
+		walkJSON("", operation.object["requestBody"], check)
+	}
+	require.Contains(t, seen, "#/components/schemas/CustomsItem")
+}
+
+func TestContractNeedsOneListOfLabelsToPrint(t *testing.T) {
+	t.Parallel()
+	c := theContract()
+	schema := c.schema(c.at(c.root, "components", "schemas", "PrintRequest"))
+	const list = `["019cad3e-7a10-7c52-9f0b-4d1e8a6b2c31"]`
+	for _, labelIDs := range []string{"", "null", list} {
+		for _, ids := range []string{"", "null", list} {
+			body := edit(map[string]string{"label_ids": labelIDs, "ids": ids})
+			require.Equal(t, (labelIDs == list) != (ids == list), validate(t, schema, body) == nil, body)
+		}
+	}
+}
