@@ -85,6 +85,9 @@ func TestInstalled(t *testing.T) {
 			// The pages have used the printed order numbers.
 			printed := strings.ReplaceAll(strings.Join(regexp.MustCompile(`(?m)^  .*\n`).FindAllString(guide, -1), ""), "buy 100", "buy 9900")
 			require.Equal(t, 3, strings.Count(openTerminal(t, pasteInto, dir).run(printed), "201 Created"))
+			if method == "source" {
+				testValidators(t, dir)
+			}
 		})
 	}
 }
@@ -119,6 +122,16 @@ func testClients(t *testing.T, dir, repository string) {
 	require.Equal(t, bought, shell(t, dir, `. run/env; fulfilment/fulfilment`))
 	version := regexp.MustCompile(`(?m)^go (\S+)$`).FindStringSubmatch(readFile(t, filepath.Join(dir, "fulfilment", "go.mod")))
 	require.Contains(t, readPage(t, "docs/integrators/clients.md"), "`go` version to "+version[1]+".")
+}
+
+// testValidators checks real requests and responses against generated validators. It uses the packages and the contract
+// that testClients has downloaded. It runs last, so that the lists also contain what the manual's examples have ordered.
+func testValidators(t *testing.T, dir string) {
+	t.Helper()
+	t.Log(shell(t, dir, `. run/env
+		npx openapi-ts
+		npx tsc --noCheck --target es2022 --module nodenext validators/zod.gen.ts
+		node --test-reporter=spec validators.js`))
 }
 
 // startRun keeps "waybill run" running on free ports until the test ends, and returns the guide that it prints.
