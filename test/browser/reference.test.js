@@ -120,6 +120,34 @@ test("the introduction leads to an address's fields and an order's states", asyn
   }
 });
 
+// Returns the values of a text field that has no enum. They come from a pattern that accepts them in any case, such as
+// ^([gG]|[kK][gG])?$, or else from the list in the field's description.
+function fixedValues({ type, pattern = '', description = '' }) {
+  const lower = pattern.replace(/\[([a-z])[A-Z]\]/g, '$1');
+  if (lower !== pattern) return lower.match(/\w+/g);
+  const listed = description.match(/(?<=`)\w+(?=`)/g) ?? [];
+  return [type].flat().includes('string') && listed.length > 1 ? listed : [];
+}
+
+test("a request's fields show their allowed values", async () => {
+  const { schemas } = (await (await fetch(`${origin}/v1/openapi.json`)).json()).components;
+  const checked = [];
+  for (const [object, { properties = {}, additionalProperties }] of Object.entries(schemas)) {
+    // Only requests refuse unknown fields.
+    if (additionalProperties !== false && object !== 'StoredOrderFields') continue;
+    const fields = Object.entries(properties).filter(([, field]) => fixedValues(field).length > 0);
+    if (fields.length > 0) await page.goto(`${origin}/docs#objects/${object}`);
+    for (const [name, field] of fields) {
+      const row = page.locator(`li:has(> .property-heading [id$="/objects/${object}.${name}"])`);
+      await row.waitFor();
+      const shown = await row.locator('.property-description code').filter({ visible: true }).allInnerTexts();
+      assert.deepEqual(fixedValues(field).filter((value) => !shown.includes(value)), [], `${object}.${name} hides these values`);
+      checked.push(`${object}.${name}`);
+    }
+  }
+  for (const field of ['Weight.unit', 'Failover.strategy', 'LabelRequest.dangerous_goods']) assert.ok(checked.includes(field), field);
+});
+
 test('an order id is described once', async () => {
   await page.goto(`${origin}/docs#objects/ErasureRequest`);
   const row = page.locator('li:has(> .property-heading [id$="/objects/ErasureRequest.order_id"])');
