@@ -43,6 +43,7 @@ type schema struct {
 	Ref        string `json:"$ref"`
 	Type       any    // a name, or a list of names
 	OneOf      []schema
+	AnyOf      []schema
 	Format     string
 	Enum       []string
 	Properties map[string]schema
@@ -66,6 +67,10 @@ func (c contract) resolve(s schema) schema {
 	// Of a union, such as a nullable field, the first alternative is the Go field's type.
 	if len(s.OneOf) > 0 {
 		return c.resolve(s.OneOf[0])
+	}
+	// An order id's format is on its last alternative, which has the largest integers.
+	if len(s.AnyOf) > 0 {
+		s.Format = s.AnyOf[len(s.AnyOf)-1].Format
 	}
 	if names, ok := s.Type.([]any); ok {
 		s.Type = names[0]
