@@ -104,6 +104,18 @@ func TestValues(t *testing.T) {
 	}
 }
 
+func TestGracePeriodCoversALeaseInDays(t *testing.T) {
+	t.Parallel()
+	for flag, seconds := range map[string]int{
+		"--set=worker.lease=1d":   86400,
+		"--set=worker.lease=1d2m": 86520,
+		"--set-literal=carriers=carriers: [{kind: ups, lease: 0.5d}]": 43200,
+	} {
+		manifests := render(t, append(values("carrier"), flag)...)
+		require.Equal(t, seconds+15, field[int](t, manifests, "name: waybill-worker", "$.spec.template.spec.terminationGracePeriodSeconds"), flag)
+	}
+}
+
 func TestIngressKeepsItsLimitsBesideOtherAnnotations(t *testing.T) {
 	t.Parallel()
 	manifests := render(t, append(values("carrier"), everyOption, "--set=ingress.annotations.team=shipping")...)

@@ -85,7 +85,7 @@ type createKeyCommand struct {
 	Caller string   `required:"" placeholder:"NAME" help:"The client's name, 1 to 64 characters of a-z, 0-9, '-' and '_', e.g. fulfilment. Idempotency keys are scoped to it."`
 	Scopes []string `required:"" placeholder:"SCOPE" help:"Comma-separated, independent scopes: labels:write (order, cancel, void), labels:read (the caller's own records), operator (all intents, carrier accounts), finance:read (findings, invoices, months), finance:write (decisions, payments, closing months), admin (API keys and webhook endpoints in the console), support (orders, recipients and tracking in the console)."`
 
-	ExpiresIn *time.Duration `placeholder:"DURATION" help:"The key's lifetime, such as 2160h for 90 days (default: unlimited)."`
+	ExpiresIn *time.Duration `placeholder:"DURATION" help:"The key's lifetime, such as 90d (default: unlimited)."`
 }
 
 type listKeysCommand struct {

@@ -39,6 +39,7 @@ func Run(ctx context.Context, args []string) int {
 		kong.Name(name),
 		kong.Description("Tools for working on Waybill."),
 		kong.BindTo(ctx, (*context.Context)(nil)),
+		command.DurationMapper(),
 	)
 	if command.Complete(os.Stdout, parser.Model.Node, args) {
 		return 0

@@ -7,6 +7,7 @@ import (
 
 	"waybill/carrier/catalog"
 	"waybill/carrier/sim"
+	"waybill/internal/platform/duration"
 )
 
 // Shorter times are valid, but are well below the defaults of any real carrier.
@@ -17,7 +18,7 @@ const (
 
 // checkTiming warns about production accounts whose times risk a second charge or needless manual review.
 func checkTiming(carriers *catalog.Catalog, getenv func(string) string, r *report) {
-	workerTimeout, _ := time.ParseDuration(getenv("WAYBILL_CARRIER_TIMEOUT")) // checkSettings reports a malformed one.
+	workerTimeout, _ := duration.Parse(getenv("WAYBILL_CARRIER_TIMEOUT")) // checkSettings reports a malformed one.
 	for _, name := range carriers.Names() {
 		account, _ := carriers.Carrier(name)
 		if _, simulated := account.(*sim.Adapter); simulated || !carriers.IsProduction(name) {

@@ -113,6 +113,7 @@ func newParser(p *Process, name, description string, cli any, env environment) (
 		kong.Exit(func(code int) { panic(exit(code)) }),
 		kong.UsageOnError(),
 		kong.Help(printHelp),
+		DurationMapper(),
 		kong.PostBuild(env.takeNames),
 		kong.Resolvers(kong.ResolverFunc(env.resolve)),
 		kong.ValueFormatter(env.help),

@@ -1,6 +1,7 @@
 package command
 
 import (
+	"errors"
 	"fmt"
 	"net/netip"
 	"reflect"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"waybill/internal/platform/duration"
 	"waybill/internal/platform/settingsfile"
 	"waybill/internal/platform/suggest"
 )
@@ -98,8 +100,14 @@ func checkVariable(name, text string, flag *kong.Flag) error {
 		return variableError{name, form + "." + suggest.Hint(text, values)}
 	}
 	form := validForm(flag.Target.Type())
+	if form == "" {
+		return nil
+	}
 	decoding := &kong.DecodeContext{Value: flag.Value, Scan: kong.Scan().PushTyped(text, kong.FlagValueToken)}
-	if form != "" && flag.Mapper.Decode(decoding, reflect.New(flag.Target.Type()).Elem()) != nil {
+	switch err := flag.Mapper.Decode(decoding, reflect.New(flag.Target.Type()).Elem()); {
+	case errors.Is(err, duration.ErrTooLong):
+		return variableError{name, duration.Limit + "."}
+	case err != nil:
 		return variableError{name, form + "."}
 	}
 	return nil
@@ -109,7 +117,7 @@ func checkVariable(name, text string, flag *kong.Flag) error {
 func validForm(t reflect.Type) string {
 	switch zero := reflect.Zero(t); {
 	case t == reflect.TypeFor[time.Duration]():
-		return "a duration with a unit, such as 30s, 5m or 24h"
+		return duration.Form
 	case t == reflect.TypeFor[[]netip.Prefix]():
 		return "networks with their prefix length, separated by commas, such as 10.20.0.0/16,127.0.0.1/32"
 	case zero.CanInt(), zero.CanUint():

@@ -11,6 +11,7 @@ import (
 	"github.com/goccy/go-yaml"
 	"github.com/goccy/go-yaml/ast"
 
+	"waybill/internal/platform/duration"
 	"waybill/internal/platform/settingsfile"
 	"waybill/internal/platform/suggest"
 )
@@ -148,7 +149,7 @@ func unknownField(name string, valid map[string]reflect.Type) string {
 func validForm(t reflect.Type) string {
 	switch zero := reflect.Zero(t); {
 	case t == reflect.TypeFor[time.Duration]():
-		return "a duration with a unit, such as 65s, 2m or 24h"
+		return duration.Form
 	case zero.CanInt(), zero.CanUint():
 		return "a whole number, such as 30"
 	case zero.CanFloat():

@@ -1,6 +1,6 @@
 // Package yamlconf decodes configuration files strictly, and reads each scalar according to the
 // type of its field. A string keeps the characters as typed (02134 stays "02134"), and an integer
-// is decimal (030 is 30) and must be whole.
+// is decimal (030 is 30) and must be whole. A duration may have days, as in 90d.
 package yamlconf
 
 import (
@@ -20,6 +20,8 @@ import (
 	"github.com/goccy/go-yaml/token"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
+
+	"waybill/internal/platform/duration"
 )
 
 // ErrEmpty is returned for a file without a document.
@@ -37,7 +39,7 @@ func Decode(content []byte, v any) error {
 	if err != nil {
 		return err
 	}
-	var r retyper
+	r := retyper{anchors: map[string]ast.Node{}}
 	body = r.retype(body, reflect.TypeOf(v))
 	if r.err != nil {
 		return r.err
@@ -75,13 +77,20 @@ func parse(content []byte) (ast.Node, error) {
 }
 
 // retyper replaces the scalar types that the parser guessed with those of the target fields.
-type retyper struct{ err error }
+type retyper struct {
+	anchors map[string]ast.Node
+	err     error
+}
 
 func (r *retyper) retype(node ast.Node, t reflect.Type) ast.Node {
 	t = indirect(t)
+	if text, ok := r.text(node); ok && t == reflect.TypeFor[time.Duration]() {
+		return r.duration(node, text)
+	}
 	switch n := node.(type) {
 	case *ast.AnchorNode:
 		n.Value = r.retype(n.Value, t)
+		r.anchors[n.Name.GetToken().Value] = n.Value
 	case *ast.TagNode:
 		n.Value = r.retype(n.Value, t)
 	case *ast.SequenceNode:
@@ -110,6 +119,38 @@ func (r *retyper) retype(node ast.Node, t reflect.Type) ast.Node {
 	return node
 }
 
+// text returns the string that a node holds or refers to.
+func (r *retyper) text(node ast.Node) (string, bool) {
+	if alias, ok := node.(*ast.AliasNode); ok {
+		node = r.anchors[alias.Value.GetToken().Value]
+	}
+	switch n := node.(type) {
+	case *ast.StringNode:
+		return n.Value, true
+	case *ast.LiteralNode:
+		return n.Value.Value, true
+	}
+	return "", false
+}
+
+// duration rewrites days as hours, because the decoder does not know days. A malformed duration is left for [explain].
+func (r *retyper) duration(node ast.Node, text string) ast.Node {
+	switch d, err := duration.Parse(text); {
+	case errors.Is(err, duration.ErrTooLong):
+		r.refuse(node, duration.Limit)
+	case err == nil && strings.Contains(text, "d"):
+		source := node.GetToken()
+		return ast.String(token.String(d.String(), source.Origin, source.Position))
+	}
+	return node
+}
+
+// refuse records that a node's value does not have the given form.
+func (r *retyper) refuse(node ast.Node, form string) {
+	path := strings.TrimPrefix(node.GetPath(), "$.")
+	r.err = errors.Join(r.err, &Mistake{Line: node.GetToken().Position.Line, Path: path, Detail: path + " must be " + form})
+}
+
 var wholeNumber = regexp.MustCompile(`^([-+]?[0-9]+)(\.0*)?$`)
 
 func (r *retyper) scalar(node ast.Node, t reflect.Type) ast.Node {
@@ -128,8 +169,7 @@ func (r *retyper) scalar(node ast.Node, t reflect.Type) ast.Node {
 		}
 	}
 	if f, err := strconv.ParseFloat(digits, 64); isInteger && err == nil && f != float64(int64(f)) {
-		path := strings.TrimPrefix(node.GetPath(), "$.")
-		r.err = errors.Join(r.err, &Mistake{Line: source.Position.Line, Path: path, Detail: path + " must be " + validForm(t)})
+		r.refuse(node, validForm(t))
 	}
 	return node
 }

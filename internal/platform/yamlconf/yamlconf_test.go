@@ -101,3 +101,24 @@ func TestManyEntriesMayShareDefaults(t *testing.T) {
 	require.NoError(t, Decode([]byte("- &base\n  text: a\n  list: [b, c]\n"+strings.Repeat("- <<: *base\n  days: 3\n", 1000)), &entries))
 	require.Equal(t, config{Text: "a", List: []string{"b", "c"}, Days: new(3)}, entries[1000])
 }
+
+func TestDurationsTakeDays(t *testing.T) {
+	t.Parallel()
+	for content, want := range map[string]config{
+		"wait: 90d":                {Wait: 2160 * time.Hour},
+		"wait: '1.5d' # a comment": {Wait: 36 * time.Hour},
+		"wait: !!str 1d12h":        {Wait: 36 * time.Hour},
+		"wait: >-\n  1d":           {Wait: 24 * time.Hour},
+		"text: &a 1d\nwait: *a":    {Text: "1d", Wait: 24 * time.Hour},
+		"wait: &a 60s\ntext: *a":   {Text: "60s", Wait: time.Minute},
+		"wait: '0'":                {},
+		"wait:":                    {},
+	} {
+		var c config
+		require.NoError(t, Decode([]byte(content), &c), content)
+		require.Equal(t, want, c, content)
+	}
+	require.EqualError(t, Decode([]byte("wait: 200000d"), new(config)), "line 1: wait must be at most 106751d")
+	require.EqualError(t, Decode([]byte("wait: 2w"), new(config)), "line 1: wait must be a duration with a unit, such as 30s, 5m, 24h or 90d")
+	require.EqualError(t, Decode([]byte("wait: 2d\non: maybe"), new(config)), "line 2: on must be true or false")
+}

@@ -24,7 +24,12 @@ labels: {{- include "waybill.labels" . | nindent 2 }}
 {{- range append ((fromYaml $values.carriers).carriers | default list) $values.worker }}
 {{- /* An account that leaves its class or URL to its kind has the kind's lease, which is at most 160s. */}}
 {{- $usesDefaults := and (hasKey . "kind") (ne (toString .kind) "sim") (not (and .class .base_url)) }}
-{{- $end := toDate "2006-01-02Z07" "1970-01-01Z" | mustDateModify (.lease | default (ternary "160s" "0s" $usesDefaults)) }}
+{{- $lease := .lease | default (ternary "160s" "0s" $usesDefaults) }}
+{{- /* Helm's durations have no days. */}}
+{{- range regexFindAll "[0-9.]+d" $lease -1 }}
+{{- $lease = printf "%s%fh" $lease (mulf (trimSuffix "d" .) 24) }}
+{{- end }}
+{{- $end := toDate "2006-01-02Z07" "1970-01-01Z" | mustDateModify (regexReplaceAll "[0-9.]+d" $lease "") }}
 {{- $seconds = max $seconds (unixEpoch $end) }}
 {{- end }}
 {{- add $seconds 15 }}
