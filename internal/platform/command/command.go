@@ -112,7 +112,7 @@ func newParser(p *Process, name, description string, cli any, env environment) (
 		kong.Writers(p.Stdout, p.Stderr),
 		kong.Exit(func(code int) { panic(exit(code)) }),
 		kong.UsageOnError(),
-		kong.Help(printHelp),
+		kong.Help(env.printHelp),
 		DurationMapper(),
 		kong.PostBuild(env.takeNames),
 		kong.Resolvers(kong.ResolverFunc(env.resolve)),
@@ -125,12 +125,4 @@ func newParser(p *Process, name, description string, cli any, env environment) (
 			return nil
 		}),
 	)
-}
-
-// printHelp lists commands that are in groups by their first word only, so that the list fits on a screen.
-func printHelp(options kong.HelpOptions, ctx *kong.Context) error {
-	if children := ctx.Model.Children; ctx.Selected() == nil && len(children) > 0 && children[0].Group != nil {
-		options.Compact, options.NoExpandSubcommands = true, true
-	}
-	return kong.DefaultHelpPrinter(options, ctx)
 }
