@@ -23,6 +23,7 @@ import (
 	"unicode/utf8"
 
 	"waybill/carrier"
+	"waybill/internal/operations/audit"
 	"waybill/internal/platform/errdetail"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/invoice"
@@ -62,7 +63,7 @@ func (s Signature) checked(needsWhy bool) (Signature, error) {
 	s.Actor, s.Why = strings.TrimSpace(carrier.Sanitise(s.Actor)), strings.Join(strings.Fields(s.Why), " ")
 	switch {
 	case s.Actor == "":
-		return s, invalid("actor must name who makes the change")
+		return s, invalid("%w", audit.ErrNoActor)
 	case needsWhy && s.Why == "":
 		return s, invalid("why must give a reason")
 	case utf8.RuneCountInString(s.Why) > MaxWhy || invoice.Damaged(s.Why):

@@ -10,6 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
+	"waybill/internal/operations/audit"
 	"waybill/reconcile"
 	"waybill/reconcile/internal/record"
 )
@@ -72,7 +73,7 @@ func signature(actor, why string) (cleanActor, cleanWhy string, err error) {
 	case why == "" || utf8.RuneCountInString(why) > maxWhy:
 		return "", "", fmt.Errorf("%w: why must give a reason of 1 to %d characters", ErrInvalid, maxWhy)
 	case actor == "":
-		return "", "", fmt.Errorf("%w: actor must name who decides", ErrInvalid)
+		return "", "", fmt.Errorf("%w: %w", ErrInvalid, audit.ErrNoActor)
 	}
 	return actor, why, checkText(why)
 }

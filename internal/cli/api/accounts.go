@@ -112,10 +112,10 @@ type oneAccount struct {
 
 // accountChange pauses or resumes, according to its name.
 type accountChange struct {
-	oneAccount `embed:""`
+	oneAccount        `embed:""`
+	command.ActorFlag `embed:""`
 
-	Actor string `required:"" placeholder:"NAME" help:"Your name, for the audit log."`
-	Why   string `required:"" placeholder:"TEXT" help:"The reason, for the audit log."`
+	Why string `required:"" placeholder:"TEXT" help:"The reason, for the audit log."`
 }
 
 // Run changes the account, and then prints all accounts.

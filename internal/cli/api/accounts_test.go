@@ -6,6 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"waybill/internal/platform/osuser"
 	"waybill/outbox"
 	"waybill/test/testdb"
 )
@@ -49,4 +50,17 @@ func TestAccountDetail(t *testing.T) {
 	t.Parallel()
 	require.Equal(t, "no_funds; 1200 cents reserved for open or unpriced purchases; day starts at midnight in Asia/Kolkata",
 		strings.Join(accountDetails(outbox.AccountStatus{CarrierCode: "no_funds", ReservedCents: 1200, LimitTimeZone: "Asia/Kolkata"}), "; "))
+}
+
+func TestPauseNamesThePersonWithoutActor(t *testing.T) {
+	t.Parallel()
+	url := testdb.URL(t)
+	require.NoError(t, outbox.Accounts{DB: testdb.Pool(t, url)}.Register(t.Context(), "sim", 5000))
+	env := map[string]string{"DATABASE_URL": url, "SUDO_USER": "ada", "SUDO_UID": "1000"}
+	person, err := osuser.Current().Person(func(name string) string { return env[name] })
+	require.NoError(t, err)
+
+	status, stdout, stderr := execute(t.Context(), env, "accounts", "pause", "sim", "--why=test")
+	require.Zero(t, status, stderr)
+	require.Contains(t, stdout, " "+person+": test")
 }

@@ -11,11 +11,11 @@ import (
 )
 
 type eraseCommand struct {
-	service.Database `embed:""`
+	service.Database  `embed:""`
+	command.ActorFlag `embed:""`
 
 	Order string `arg:"" name:"order-id" help:"The order, with all its parcels and versions."`
 	Shop  string `placeholder:"NAME" help:"The order's shop, if it has one."`
-	Actor string `required:"" placeholder:"NAME" help:"Your name, for the audit log."`
 	Why   string `required:"" placeholder:"TEXT" help:"The reason, for the audit log. Do not name the customer."`
 }
 

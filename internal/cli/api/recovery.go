@@ -23,20 +23,20 @@ type RecoveryCommands struct {
 }
 
 type beginRecoveryCommand struct {
-	service.Database `embed:""`
+	service.Database  `embed:""`
+	command.ActorFlag `embed:""`
 
 	LostSince time.Time `name:"lost-since" required:"" placeholder:"TIME" help:"Time of the backup, such as 2026-03-01T02:00:00Z. If unsure, give an earlier time."`
-	Actor     string    `required:"" placeholder:"NAME" help:"Your name, for the audit trail."`
 	Why       string    `required:"" placeholder:"TEXT" help:"The reason, such as 'db1 disk failure, restored the 02:00 backup'."`
 
 	CheckLabels uint16 `name:"check-labels" default:"10000" placeholder:"N" help:"How many of the backup's latest labels to look up, to find voids that were lost (default ${default}, at most 65535)."`
 }
 
 type endRecoveryCommand struct {
-	service.Database `embed:""`
+	service.Database  `embed:""`
+	command.ActorFlag `embed:""`
 
-	Actor string `required:"" placeholder:"NAME" help:"Your name, for the audit trail."`
-	Why   string `required:"" placeholder:"TEXT" help:"The evidence, such as 'carrier charges of 1 March reconciled'."`
+	Why string `required:"" placeholder:"TEXT" help:"The evidence, such as 'carrier charges of 1 March reconciled'."`
 }
 
 // Run begins the recovery. Repeating it is refused and changes nothing.
@@ -79,11 +79,11 @@ func printLeftovers(out io.Writer, s outbox.RecoveryStatus) {
 }
 
 type repeatedCommand struct {
-	service.Database `embed:""`
+	service.Database  `embed:""`
+	command.ActorFlag `embed:""`
 
 	Caller string `xor:"callers" required:"" placeholder:"NAME" help:"The caller that has finished repeating."`
 	All    bool   `xor:"callers" required:"" help:"All callers have finished repeating."`
-	Actor  string `required:"" placeholder:"NAME" help:"Your name, for the audit trail."`
 	Why    string `required:"" placeholder:"TEXT" help:"The evidence, such as 'the shop has resent its 1204 orders since 02:00'."`
 }
 
@@ -100,10 +100,10 @@ func (c repeatedCommand) Run(p *command.Process) error {
 }
 
 type dismissCommand struct {
-	service.Database `embed:""`
+	service.Database  `embed:""`
+	command.ActorFlag `embed:""`
 
-	Actor string `required:"" placeholder:"NAME" help:"Your name, for the audit trail."`
-	Why   string `required:"" placeholder:"TEXT" help:"How you know that nothing was lost, such as 'pg_upgrade after a clean shutdown'."`
+	Why string `required:"" placeholder:"TEXT" help:"How you know that nothing was lost, such as 'pg_upgrade after a clean shutdown'."`
 }
 
 // Run accepts the current database server. It is safe to repeat.

@@ -18,10 +18,10 @@ import (
 type settleCommand struct {
 	service.Database  `embed:""`
 	service.Retention `embed:""`
+	command.ActorFlag `embed:""`
 
 	Intent  string `arg:"" name:"intent-id" help:"The intent in doubt."`
 	Verdict string `required:"" enum:"bought,not_bought_try_again,not_bought_give_up" placeholder:"VERDICT" help:"bought (say which label), not_bought_try_again (call the carrier again, and void the first label if a search finds it) or not_bought_give_up (the order fails)."`
-	Actor   string `required:"" placeholder:"NAME" help:"Your name, for the audit trail."`
 	Why     string `required:"" placeholder:"TEXT" help:"The evidence, such as 'invoice 4711, line 12'. Shown to operators only."`
 
 	Attempts int `placeholder:"N" help:"The intent's attempts when you checked with the carrier. Required for not_bought verdicts; refused if the count has changed."`

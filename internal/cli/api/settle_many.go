@@ -23,6 +23,7 @@ import (
 type settleManyCommand struct {
 	service.Database  `embed:""`
 	service.Retention `embed:""`
+	command.ActorFlag `embed:""`
 
 	Carriers string `env:"WAYBILL_CARRIERS" required:"" placeholder:"FILE" help:"Path of carriers.yaml."`
 
@@ -35,8 +36,7 @@ type settleManyCommand struct {
 	Save  string `xor:"step" placeholder:"FILE" help:"Write the previewed settlements to this new file, and change nothing."`
 	Apply string `xor:"step" placeholder:"FILE" help:"Apply the settlements that --save wrote, without asking. Give the same selection or history again."`
 
-	Actor string `required:"" placeholder:"NAME" help:"Your name, for the audit trail."`
-	Why   string `required:"" placeholder:"TEXT" help:"The evidence, such as 'shipping history of 28 December'. At most 200 bytes."`
+	Why string `required:"" placeholder:"TEXT" help:"The evidence, such as 'shipping history of 28 December'. At most 200 bytes."`
 }
 
 // Help explains the steps.

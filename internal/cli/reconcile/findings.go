@@ -3,7 +3,6 @@ package reconcile
 import (
 	"cmp"
 	"fmt"
-	"os/user"
 	"slices"
 	"strings"
 
@@ -12,6 +11,7 @@ import (
 	"waybill/internal/finance"
 	"waybill/internal/operations/audit"
 	"waybill/internal/platform/command"
+	"waybill/internal/platform/osuser"
 	"waybill/internal/platform/suggest"
 	"waybill/reconcile"
 	"waybill/reconcile/report"
@@ -140,8 +140,8 @@ type actorFlag struct {
 }
 
 func (a actorFlag) name() string {
-	if who, err := user.Current(); err == nil && a.Actor == "" {
-		return who.Username
+	if a.Actor == "" {
+		return osuser.Current().Name
 	}
 	return a.Actor
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/alecthomas/kong"
 	"github.com/jackc/pgx/v5/pgconn"
 
+	"waybill/internal/operations/audit"
 	"waybill/internal/platform/command"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/store"
@@ -90,6 +91,9 @@ func (x *exit) with(ctx context.Context, err error) error {
 	case pg != nil && (pg.Code == "42P01" || pg.Code == "42703"): // undefined table or column
 		x.status = exitUsage
 		return fmt.Errorf("the database schema is out of date; run `waybill migrate`: %w", err)
+	case errors.Is(err, audit.ErrNoActor):
+		x.status = exitUsage
+		return errors.New("no user name was found for the audit log, so give your name with --actor")
 	case errors.Is(err, store.ErrNotFound), errors.Is(err, store.ErrInvalid), errors.Is(err, store.ErrConflict):
 		x.status = exitUsage
 	}

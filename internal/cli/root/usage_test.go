@@ -33,14 +33,14 @@ func TestUsageLinesShowOnlyWhatMustBeTyped(t *testing.T) {
 	usageLine := regexp.MustCompile(`(?m)^(Usage:|  [a-z]+ ).*--.*\[flags\]$`)
 	for name, page := range pages {
 		for _, line := range usageLine.FindAllString(page, -1) {
-			require.NotRegexp(t, `--(database-url|carriers|archive)=`, line, name)
+			require.NotRegexp(t, `--(database-url|carriers|archive|actor)=`, line, name)
 		}
 	}
 	for name, want := range map[string]string{
 		"keys create":        "keys create --caller=NAME --scopes=SCOPE,... [flags]\n",
 		"webhooks create":    "webhooks create (--url=URL | --kafka-topic=TOPIC) --caller=NAME [flags]\n",
 		"webhooks redeliver": "webhooks redeliver (--event=ID | --since=TIME) <endpoint-id> [flags]\n",
-		"recovery repeated":  "recovery repeated (--caller=NAME | --all) --",
+		"recovery repeated":  "recovery repeated (--caller=NAME | --all) --why=TEXT [flags]\n",
 	} {
 		require.Contains(t, pages[name], "Usage: waybill "+want)
 		require.Contains(t, pages[strings.Fields(name)[0]], "  "+want)

@@ -10,8 +10,9 @@ import (
 
 // audited are the flags of a command that writes to the audit log.
 type audited struct {
-	Actor string `required:"" placeholder:"NAME" help:"Your name, for the audit log."`
-	Why   string `required:"" placeholder:"TEXT" help:"The reason, for the audit log."`
+	command.ActorFlag `embed:""`
+
+	Why string `required:"" placeholder:"TEXT" help:"The reason, for the audit log."`
 }
 
 func (a audited) decision(force bool) storage.Decision {

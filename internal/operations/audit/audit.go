@@ -5,6 +5,7 @@ package audit
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 
@@ -93,6 +94,9 @@ func ByOperator(ctx context.Context) bool { return ctx.Value(operatorKey{}) != n
 
 // KeyActor names the holder of an API key.
 func KeyActor(callerID, keyID string) string { return callerID + "/key:" + keyID }
+
+// ErrNoActor refuses a change that does not say who makes it.
+var ErrNoActor = errors.New("actor must name who makes the change")
 
 // MaxReason is the length in bytes at which a reason is cut when it is stored.
 const MaxReason = 300

@@ -2,7 +2,8 @@ package audit
 
 import (
 	"context"
-	"os/user"
+
+	"waybill/internal/platform/osuser"
 )
 
 // Flags let the user of a command say who is acting and why. Both are optional.
@@ -14,8 +15,5 @@ type Flags struct {
 // Context attributes changes to the given actor, or else to the operating system's user.
 func (f Flags) Context(ctx context.Context) context.Context {
 	ctx = WithReason(WithActor(ctx, f.Actor), f.Why)
-	if current, err := user.Current(); err == nil {
-		ctx = WithDefaultActor(ctx, current.Username)
-	}
-	return ctx
+	return WithDefaultActor(ctx, osuser.Current().Name)
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/alecthomas/kong"
 
+	"waybill/internal/platform/osuser"
 	"waybill/internal/platform/settingsfile"
 )
 
@@ -29,6 +30,9 @@ type Process struct {
 	Stdout io.Writer
 	Stderr io.Writer
 	Now    func() time.Time
+
+	// Account replaces the operating system's user, unless it is nil.
+	Account *osuser.Account
 }
 
 // exit is thrown where kong would end the process, after --help.
@@ -47,7 +51,7 @@ func Run(p *Process, name, description string, cli any, args []string) (code int
 		}
 	}()
 	name = strings.TrimSpace(Parent(p.Ctx) + " " + name)
-	env := environment{getenv: p.Getenv, names: map[*kong.Value][]string{}}
+	env := newEnvironment(p)
 	parser, err := newParser(p, name, description, cli, env)
 	if err != nil {
 		fmt.Fprintf(p.Stderr, "%s: %v\n", name, err)
@@ -76,7 +80,7 @@ func Run(p *Process, name, description string, cli any, args []string) (code int
 // Check parses and validates a command line and its environment as [Run] does, but runs nothing.
 func Check(ctx context.Context, getenv func(string) string, cli any, args ...string) error {
 	p := &Process{Ctx: ctx, Getenv: getenv, Stdout: io.Discard, Stderr: io.Discard}
-	parser, err := newParser(p, "", "", cli, environment{getenv: getenv, names: map[*kong.Value][]string{}})
+	parser, err := newParser(p, "", "", cli, newEnvironment(p))
 	if err == nil {
 		_, err = parser.Parse(args)
 	}

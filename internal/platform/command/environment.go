@@ -12,16 +12,26 @@ import (
 	"github.com/alecthomas/kong"
 
 	"waybill/internal/platform/duration"
+	"waybill/internal/platform/osuser"
 	"waybill/internal/platform/settingsfile"
 	"waybill/internal/platform/suggest"
 )
 
 // environment supplies the flags that were not given from environment variables.
 type environment struct {
-	getenv func(string) string
+	getenv  func(string) string
+	account func() osuser.Account
 
 	// names lists each flag's variables, in order of precedence.
 	names map[*kong.Value][]string
+}
+
+func newEnvironment(p *Process) environment {
+	e := environment{getenv: p.Getenv, account: osuser.Current, names: map[*kong.Value][]string{}}
+	if p.Account != nil {
+		e.account = func() osuser.Account { return *p.Account }
+	}
+	return e
 }
 
 // takeNames removes the variables' names from the model, because kong would read the real environment
@@ -45,22 +55,30 @@ func (e environment) help(v *kong.Value) string {
 	return fmt.Sprintf("%s ($%s)", v.Help, strings.Join(e.names[v], ", $"))
 }
 
-// resolve returns the value of a flag's variable. An empty variable counts as unset.
+// resolve returns the value of a flag's variable, or the default of [ActorFlag]. An empty variable counts as unset.
 func (e environment) resolve(_ *kong.Context, _ *kong.Path, flag *kong.Flag) (any, error) {
 	for _, name := range e.names[flag.Value] {
 		if text := e.getenv(name); text != "" {
 			return text, checkVariable(name, text, flag)
 		}
 	}
+	if isActor(flag) {
+		if person, err := e.account().Person(e.getenv); err == nil {
+			return person, nil
+		}
+	}
 	return nil, nil //nolint:nilnil // This tells kong that the flag is not set here.
 }
 
-// missing returns a line of advice for each required flag of a command that has a variable and no value.
+// missing returns a line of advice for each required flag that the environment could have supplied.
 func (e environment) missing(parsed *kong.Context) string {
 	var advice strings.Builder
 	for _, flag := range parsed.Flags() {
 		if names := e.names[flag.Value]; flag.Required && !flag.Set && len(names) > 0 {
 			fmt.Fprintf(&advice, "Set %s, or %s.\n", names[0], e.useEnvFile(parsed))
+		}
+		if isActor(flag) && !flag.Set {
+			advice.WriteString(e.missingActor())
 		}
 	}
 	return advice.String()

@@ -25,6 +25,8 @@ func (e environment) correctUsage(node *kong.Node) {
 	for _, flag := range node.Flags {
 		switch {
 		case !flag.Required:
+		case isActor(flag):
+			flag.Required = false
 		case len(e.names[flag.Value]) > 0:
 			flag.Required = false
 			flag.Help += " Required, as a flag or a variable."
