@@ -33,7 +33,7 @@ func TestNoSettingBypassesTheDurationParser(t *testing.T) {
 		for _, call := range otherParser.FindAllString(source, -1) {
 			switch {
 			case strings.HasPrefix(call, "kong.") && strings.Contains(source, "command.DurationMapper()"):
-			case strings.HasPrefix(call, "yaml.") && name == "internal/cli/dev/ownership.go": // It reads only the accounts' kinds.
+			case strings.HasPrefix(call, "yaml.") && name == "internal/cli/dev/ownership.go": // It reads no duration.
 			default:
 				bypasses = append(bypasses, name+": "+call)
 			}

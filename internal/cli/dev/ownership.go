@@ -1,6 +1,7 @@
 package dev
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -19,28 +20,54 @@ var errRealDatabase = errors.New(`DATABASE_URL names a database that holds real 
 	`so nothing was changed. "waybill run" is for trying Waybill: run "unset DATABASE_URL" to give it a private database. ` +
 	`To start your installation, run "waybill api serve" and "waybill worker"`)
 
+// accounts summarises a carriers file. Its zero value describes the simulator alone.
+type accounts struct {
+	// Production names the accounts that are neither simulated nor declared as sandboxes. The declaration can be trusted,
+	// because the API and the worker refuse it for a production key or host.
+	Production []string
+
+	// OtherDefault is true if orders without a carrier may go to an account that is not of the simulator's kind.
+	OtherDefault bool
+
+	// Unreadable is true if the file could not be parsed here, so that it may hold any account.
+	Unreadable bool
+}
+
 // checkAccounts refuses the accounts of a real installation, which has a waybill.env beside its carriers.yaml. Labels
-// that were bought on another database would be unknown to that installation, which could buy them again. Otherwise
-// it reports whether the file has an account that is not of the simulator's kind.
-func checkAccounts(path string) (others bool, err error) {
+// that were bought on another database would be unknown to that installation, which could buy them again.
+func checkAccounts(path string) (accounts, error) {
 	var file struct {
-		Carriers []struct {
-			Kind string `yaml:"kind"`
+		DefaultCarrier string `yaml:"default_carrier"`
+		Carriers       []struct {
+			Name    string `yaml:"name"`
+			Kind    string `yaml:"kind"`
+			Sandbox bool   `yaml:"sandbox"`
 		} `yaml:"carriers"`
 	}
 	text, err := settingsfile.Read(path, settingsfile.YAML)
 	if err != nil {
-		return false, nil //nolint:nilerr // carriersFile reports a file that cannot be read.
+		return accounts{}, nil //nolint:nilerr // carriersFile reports a file that cannot be read.
 	}
-	others = yaml.Unmarshal(text, &file) != nil
+	others := yaml.Unmarshal(text, &file) != nil
+	found := accounts{Unreadable: others, OtherDefault: others}
 	for _, account := range file.Carriers {
-		others = others || account.Kind != "sim"
+		if account.Kind == "sim" {
+			continue
+		}
+		others = true
+		name := cmp.Or(account.Name, account.Kind)
+		if file.DefaultCarrier == "" || file.DefaultCarrier == name {
+			found.OtherDefault = true
+		}
+		if !account.Sandbox {
+			found.Production = append(found.Production, name)
+		}
 	}
 	if _, err := os.Stat(filepath.Join(filepath.Dir(path), "waybill.env")); err == nil && others {
-		return true, fmt.Errorf(`%s holds the accounts of an installation, so nothing was started. "waybill run" is for trying Waybill: `+
+		return found, fmt.Errorf(`%s holds the accounts of an installation, so nothing was started. "waybill run" is for trying Waybill: `+
 			`run it in an empty folder, without WAYBILL_CARRIERS. To start your installation, run "waybill api serve" and "waybill worker"`, path)
 	}
-	return others, nil
+	return found, nil
 }
 
 // usageQuery describes who has used a database. It runs before the migration, so it must work with every schema.

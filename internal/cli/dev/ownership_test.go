@@ -56,15 +56,15 @@ func TestRunRefusesAnInstallationsDatabase(t *testing.T) {
 func TestRunRefusesAnInstallationsAccounts(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct {
-		carriers                      string
-		installation, others, refused bool
+		carriers              string
+		installation, refused bool
 	}{
-		{"carriers: [{kind: sim, account: SIM-1}]", false, false, false},
-		{"carriers: [{kind: sim, account: SIM-1}]", true, false, false},
-		{"carriers: [{kind: sim}, {kind: ups}]", false, true, false},
-		{"carriers: [{kind: sim}, {kind: ups}]", true, true, true},
-		{"carriers: [{kind: easypost, sandbox: true}]", true, true, true},
-		{"carriers: [{kind: ups", true, true, true},
+		{"carriers: [{kind: sim, account: SIM-1}]", false, false},
+		{"carriers: [{kind: sim, account: SIM-1}]", true, false},
+		{"carriers: [{kind: sim}, {kind: ups}]", false, false},
+		{"carriers: [{kind: sim}, {kind: ups}]", true, true},
+		{"carriers: [{kind: easypost, sandbox: true}]", true, true},
+		{"carriers: [{kind: ups", true, true},
 	} {
 		dir := t.TempDir()
 		path := filepath.Join(dir, "carriers.yaml")
@@ -72,8 +72,7 @@ func TestRunRefusesAnInstallationsAccounts(t *testing.T) {
 		if tt.installation {
 			require.NoError(t, os.WriteFile(filepath.Join(dir, "waybill.env"), nil, 0o600))
 		}
-		others, err := checkAccounts(path)
-		require.Equal(t, tt.others, others, tt)
+		_, err := checkAccounts(path)
 		require.Equal(t, tt.refused, err != nil, tt)
 	}
 }

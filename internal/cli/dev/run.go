@@ -30,8 +30,7 @@ type runCmd struct {
 	Carriers        string `env:"WAYBILL_CARRIERS" default:"carriers.yaml" placeholder:"FILE" help:"Path of carriers.yaml (default ${default}, or the simulator alone if that does not exist)."`
 	Sample          bool   `help:"Create sample orders and findings. Uses simulated accounts only, and keeps its state in DIR/sample."`
 
-	// otherAccounts is true if the carriers file has accounts that may not be simulated.
-	otherAccounts bool
+	accounts accounts
 }
 
 // ledgerFile is where the simulator records its sales.
@@ -54,7 +53,7 @@ func (c *runCmd) Run(ctx context.Context) (err error) {
 	top := filepath.Clean(c.Dir)
 	if c.Sample {
 		c.Dir = filepath.Join(c.Dir, "sample")
-	} else if c.otherAccounts, err = checkAccounts(c.Carriers); err != nil {
+	} else if c.accounts, err = checkAccounts(c.Carriers); err != nil {
 		return err
 	}
 	dir, err := filepath.Abs(c.Dir)
@@ -163,7 +162,7 @@ func (c *runCmd) start(ctx context.Context, s *stack) (string, error) {
 	}
 	return guide(guideValues{
 		API: api, Key: key, ConsoleKey: signIn, Carrier: carrier, DatabaseURL: s.env["DATABASE_URL"], Dir: c.Dir,
-		GRPC: s.grpcAddr, Carriers: carriers, Bin: filepath.Dir(self), Sample: c.Sample, OtherAccounts: c.otherAccounts,
+		GRPC: s.grpcAddr, Carriers: carriers, Bin: filepath.Dir(self), Sample: c.Sample, Accounts: c.accounts,
 		APIAdmin: "http://" + c.APIAdminAddr, WorkerAdmin: "http://" + c.WorkerAdminAddr,
 	})
 }

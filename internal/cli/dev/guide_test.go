@@ -1,0 +1,70 @@
+package dev
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+
+	"waybill/test/testfile"
+)
+
+func guideFor(t *testing.T, carriers string) string {
+	t.Helper()
+	found, err := checkAccounts(testfile.Temp(t, "carriers.yaml", carriers))
+	require.NoError(t, err)
+	text, err := guide(guideValues{Dir: t.TempDir(), Accounts: found})
+	require.NoError(t, err)
+	return text
+}
+
+func TestGuideWarnsOnlyOfProductionAccounts(t *testing.T) {
+	t.Parallel()
+	for carriers, warning := range map[string]string{
+		"carriers: [{kind: sim}]":                                  "",
+		"carriers: [{kind: sim}, {kind: easypost, sandbox: true}]": "",
+		"carriers: [{kind: easypost}]":                             `without "sandbox: true" (easypost) can buy real labels`,
+		"carriers: [{kind: ups, name: east}, {kind: usps, sandbox: true}, {kind: fedex, sandbox: false}]": "(east, fedex) can buy real labels",
+		"carriers: [{kind: ups": `without "sandbox: true" can buy real labels`,
+	} {
+		if text := guideFor(t, carriers); warning == "" {
+			require.NotContains(t, text, "Warning", carriers)
+		} else {
+			require.Contains(t, text, warning, carriers)
+		}
+	}
+}
+
+func TestGuideSuggestsOrdersOnlyAtTheSimulator(t *testing.T) {
+	t.Parallel()
+	for carriers, suggested := range map[string]bool{
+		"carriers: [{kind: sim}]": true,
+		"{default_carrier: own, carriers: [{kind: sim, name: own}, {kind: ups}]}": true,
+		"{default_carrier: ups, carriers: [{kind: sim}, {kind: ups}]}":            false,
+		"carriers: [{kind: easypost, sandbox: true}]":                             false,
+	} {
+		if text := guideFor(t, carriers); suggested {
+			require.Contains(t, text, "buy 1001", carriers)
+		} else {
+			require.NotContains(t, text, "buy 1001", carriers)
+		}
+	}
+}
+
+func TestGuideNamesAPageThatExists(t *testing.T) {
+	t.Parallel()
+	for _, manual := range []string{"share/doc/waybill", "."} {
+		prefix := t.TempDir()
+		bin, page := filepath.Join(prefix, "bin"), filepath.Join(prefix, manual, "docs/integrators/getting-started.md")
+		text, err := guide(guideValues{Dir: prefix, Bin: bin})
+		require.NoError(t, err)
+		require.NotContains(t, text, "getting-started.md", "the manual is not installed")
+
+		require.NoError(t, os.MkdirAll(filepath.Dir(page), 0o755))
+		require.NoError(t, os.WriteFile(page, nil, 0o600))
+		text, err = guide(guideValues{Dir: prefix, Bin: bin})
+		require.NoError(t, err)
+		require.Contains(t, text, " "+page+".\n")
+	}
+}
