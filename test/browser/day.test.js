@@ -156,7 +156,6 @@ test('a supervisor and a support desk work through a day', async (t) => {
   // The carrier refuses two voids. The cancelled parcel stays stopped, and the other waits for the supervisor.
   await app.refuseVoids();
   await buy(3003, 3003);
-  await buy(3005, 3005);
   await printWave();
   await buy(3004, 3004);
   await search('D-3003');
@@ -180,6 +179,7 @@ test('a supervisor and a support desk work through a day', async (t) => {
   await see('No labels are waiting for a wave');
 
   // Both roles see on the first screen whether each parcel may ship.
+  await buy(3005, 3005);
   for (const role of ['support', 'operator']) {
     await signIn({ url: app.url, key: app.createKey(`first-screen-${role}`, role) });
     for (const [n, name, tone, text] of [
