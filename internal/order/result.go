@@ -3,19 +3,12 @@ package order
 import (
 	"cmp"
 	"fmt"
-	"time"
 
 	"github.com/google/uuid"
 
 	"waybill/internal/contract/problem"
 	"waybill/outbox"
 )
-
-// RetryInProgress is how long a caller should wait before asking about a pending order again.
-const RetryInProgress = time.Second
-
-// RetryInDoubt is longer, because an operator may have to decide.
-const RetryInDoubt = 30 * time.Second
 
 // Result is the outcome of submitting an order.
 type Result struct {
@@ -45,12 +38,12 @@ func (r Result) Err() error {
 		} else if r.Waiting.Reason != "" {
 			detail = fmt.Sprintf("The order is waiting (reason: %s). Retry with the same key, or cancel the order.", r.Waiting.Reason)
 		}
-		refused = problem.Refuse(problem.RequestInProgress, detail).After(RetryInProgress)
+		refused = problem.Refuse(problem.RequestInProgress, detail)
 		refused.Document.Reason = string(r.Hold)
 	case outbox.Doubtful:
 		refused = problem.Refuse(problem.PurchaseInDoubt,
 			"The carrier may have sold the label. A lookup or an operator will settle it. "+
-				"Retry later with the same key, and do not use a new key for this parcel.").After(RetryInDoubt)
+				"Retry later with the same key, and do not use a new key for this parcel.")
 	case outbox.KeyReused:
 		refused = problem.Refuse(problem.IdempotencyKeyReused,
 			"This key belongs permanently to an order with a different body. Nothing was stored. Check intent_id first, "+

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"net/http"
 	"slices"
+	"time"
 )
 
 // Code names a kind of problem; callers switch on it.
@@ -85,6 +86,23 @@ var kinds = map[Code]kind{
 	Overloaded:            {http.StatusServiceUnavailable, "Overloaded"},
 	Unavailable:           {http.StatusServiceUnavailable, "Temporarily unavailable"},
 }
+
+// retryDelays has the codes that are never final, and how long a caller should wait before it repeats the request. An order in doubt
+// may wait for an operator, so its delay is longer.
+var retryDelays = map[Code]time.Duration{
+	RequestTimeout:    time.Second,
+	RequestInProgress: time.Second,
+	DocumentPending:   time.Second,
+	RateLimited:       time.Second,
+	Internal:          time.Second,
+	Overloaded:        time.Second,
+	Unavailable:       time.Second,
+	PurchaseInDoubt:   30 * time.Second,
+	OrderUnresolved:   30 * time.Second,
+}
+
+// RetryDelay returns how long a caller should wait before it repeats the request, or 0 if the code is usually final.
+func (c Code) RetryDelay() time.Duration { return retryDelays[c] }
 
 // Codes lists every code, in no particular order.
 func Codes() []Code { return slices.Collect(maps.Keys(kinds)) }

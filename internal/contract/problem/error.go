@@ -10,7 +10,7 @@ import (
 type Error struct {
 	Document Document
 
-	// RetryAfter is how long the caller should wait before a retry. Zero gives no advice.
+	// RetryAfter is how long the caller should wait before a retry. It is zero if, and only if, the error is final.
 	RetryAfter time.Duration
 
 	// Held lists the labels whose holds are the reason for the refusal. It is for the console, and is never sent to a caller.
@@ -21,15 +21,17 @@ type Error struct {
 }
 
 // Refuse returns the error for a code.
-func Refuse(code Code, detail string) *Error { return &Error{Document: New(code, detail)} }
+func Refuse(code Code, detail string) *Error {
+	return &Error{Document: New(code, detail), RetryAfter: code.RetryDelay()}
+}
 
 func (e *Error) Error() string { return string(e.Document.Code) + ": " + e.Document.Detail }
 
 func (e *Error) Unwrap() error { return e.Cause }
 
-// After sets RetryAfter and returns e.
+// After asks for a longer delay than the code's own, or marks a case of a final code as temporary. It returns e.
 func (e *Error) After(d time.Duration) *Error {
-	e.RetryAfter = d
+	e.RetryAfter = max(e.RetryAfter, d)
 	return e
 }
 

@@ -54,7 +54,7 @@ var explanations = map[Code]Explanation{
 	},
 	RequestTimeout: {
 		"The body arrived too slowly or was incomplete. Nothing was changed.",
-		"Send the same request again, with the same idempotency key.",
+		"Wait for `Retry-After` seconds, then send the same request again.",
 	},
 	RequestInProgress: {
 		"Waybill has already stored an order with this idempotency key, and has not finished buying its label. " +
@@ -74,7 +74,8 @@ var explanations = map[Code]Explanation{
 	},
 	LabelVersionConflict: {
 		"The previous `label_version` of this parcel has neither finished nor been cancelled, or this caller never ordered it. Versions are bought one after another.",
-		"Order the previous version, wait for it to finish, or cancel it. Then send this request again.",
+		"Order the previous version, wait for it to finish, or cancel it. Then send this request again. " +
+			"The response has no `Retry-After`, because you must decide whether the previous version should still be bought.",
 	},
 	NotSettleable: {
 		"An operator tried to settle an order that does not need review, or the order has had another attempt since the operator checked with the carrier.",
@@ -94,7 +95,7 @@ var explanations = map[Code]Explanation{
 	},
 	OrderUnresolved: {
 		"An operator tried to erase an order while one of its purchases or voids was unfinished. Nothing was erased.",
-		"Wait for the purchase or void to finish, or cancel or settle the order. Then repeat the erasure.",
+		"Repeat the erasure after `Retry-After` seconds. If the order keeps waiting, cancel or settle it.",
 	},
 	LabelArchived: {
 		"The label is old and has been archived. An archived label cannot be changed or voided.",
@@ -102,12 +103,13 @@ var explanations = map[Code]Explanation{
 	},
 	LabelsNotPrintable: {
 		"At least one of the requested labels cannot be printed. Waybill printed none, so that a missing label cannot go unnoticed.",
-		"`unprintable` lists each of those labels with a `reason`. Wait for the labels that are `pending`, remove the others, and send the request again.",
+		"`unprintable` lists each of those labels with a `reason`. Remove those that are not `pending`, and send the request again. " +
+			"If all are `pending`, the response has `Retry-After`.",
 	},
 	ManifestBlocked: {
 		"This carrier closes all of a day's labels at once, and the request conflicts with that: a label is on hold, " +
 			"`label_ids` omits a label, or another manifest for the day is pending. Nothing was stored.",
-		"Fix the cause that `detail` names, then send the request again. The idempotency key is still unused.",
+		"Unless the response has `Retry-After`, fix the cause that `detail` names. Then send the request again. The idempotency key is still unused.",
 	},
 	PreconditionFailed: {
 		"The label has changed since you read it, so its revision no longer matches `If-Match`. This request changed nothing.",
@@ -145,7 +147,7 @@ var explanations = map[Code]Explanation{
 	},
 	Internal: {
 		"Waybill met an unexpected error. The request may or may not have been applied.",
-		"Send the same request again, with the same idempotency key. If the error persists, give your operator the value of `instance`, " +
+		"Wait for `Retry-After` seconds, then send the same request again. If the error persists, give your operator the value of `instance`, " +
 			"which identifies the request in Waybill's log.",
 	},
 	CarrierUnavailable: {

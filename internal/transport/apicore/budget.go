@@ -109,8 +109,7 @@ func (r *Reservation) awaitDecoding(ctx context.Context, size int64, deadline ti
 }
 
 func tooManyBodies() *problem.Error {
-	return problem.Refuse(problem.Overloaded, "Too many requests of this size are in progress. Nothing was stored. Retry the request unchanged.").
-		After(RetryBusy)
+	return problem.Refuse(problem.Overloaded, "Too many requests of this size are in progress. Nothing was stored. Retry the request unchanged.")
 }
 
 // countedBody charges a body to a reservation as it arrives, so a slow sender holds only what it has sent.

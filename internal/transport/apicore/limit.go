@@ -42,7 +42,7 @@ func (l *Limiter) Take(callerID string) error {
 	missing := 1 - bucket.TokensAt(now)
 	wait := time.Duration(missing / float64(l.perSecond) * float64(time.Second))
 	return problem.Refuse(problem.RateLimited, "Rate limit exceeded. Nothing was stored. "+
-		"Retry later with the same key.").After(max(wait, RetryBusy))
+		"Retry later with the same key.").After(wait)
 }
 
 func (l *Limiter) bucket(callerID string) *rate.Limiter {

@@ -13,14 +13,10 @@ import (
 	"waybill/caller"
 	"waybill/carrier"
 	"waybill/internal/contract/problem"
-	"waybill/internal/order"
 	"waybill/internal/order/printing"
 	"waybill/internal/platform/durable"
 	"waybill/outbox"
 )
-
-// RetryBusy is how long a caller should wait after a refusal for lack of capacity.
-const RetryBusy = time.Second
 
 // Refusal is the one place where an error becomes an answer. What it does not know is internal,
 // and its text stays in the log.
@@ -32,9 +28,9 @@ func Refusal(err error) *problem.Error {
 	case errors.Is(err, caller.ErrUnauthenticated):
 		return problem.Refuse(problem.Unauthenticated, "Send a valid API key: Authorization: Bearer wb_live_….")
 	case errors.Is(err, printing.ErrBusy):
-		return problem.Refuse(problem.Overloaded, "Too many waves are being printed. Retry the request.").After(RetryBusy).Because(err)
+		return problem.Refuse(problem.Overloaded, "Too many waves are being printed. Retry the request.").Because(err)
 	case errors.Is(err, printing.ErrUnavailable):
-		return problem.Refuse(problem.Unavailable, "The documents could not be read in time. Retry the request.").After(RetryBusy).Because(err)
+		return problem.Refuse(problem.Unavailable, "The documents could not be read in time. Retry the request.").Because(err)
 	case errors.Is(err, outbox.ErrUnresolved):
 		return problem.Refuse(problem.OrderUnresolved, "Nothing was erased. Retry when the order's purchases and voids have finished.")
 	case errors.Is(err, outbox.ErrNoSuchPlace):
@@ -43,19 +39,17 @@ func Refusal(err error) *problem.Error {
 	case errors.Is(err, outbox.ErrArchived):
 		return problem.Refuse(problem.LabelArchived, "An archived label cannot be changed, and is too old to be voided.")
 	case errors.Is(err, outbox.ErrArchiveUnavailable):
-		return problem.Refuse(problem.Unavailable, "The request concerns archived history, which could not be read. Nothing was bought or changed. Retry it unchanged.").
-			After(RetryBusy).Because(err)
+		return problem.Refuse(problem.Unavailable, "The request concerns archived history, which could not be read. Nothing was bought or changed. Retry it unchanged.").Because(err)
 	case errors.Is(err, outbox.ErrDocumentDue):
 		return problem.Refuse(problem.DocumentPending, "The label is bought, and its document is still being fetched from the carrier. "+
-			"Repeat the request until it is there; do not order the label again.").After(order.RetryInProgress)
+			"Repeat the request until it is there; do not order the label again.")
 	case errors.Is(err, outbox.ErrDocumentExpired):
 		return problem.Refuse(problem.DocumentExpired, "The document was deleted by retention or erasure. The label's record remains.")
 	case errors.Is(err, outbox.ErrDocumentMissing):
 		return problem.Refuse(problem.DocumentMissing, "The label was bought, but its document is missing or damaged in object storage. "+
 			"Print it from the carrier's portal, or ask an operator to restore it; do not order it again.").Because(err)
 	case errors.Is(err, outbox.ErrDocumentStorage):
-		return problem.Refuse(problem.Unavailable, "The document is in object storage, which could not be read. Retry the request.").
-			After(RetryBusy).Because(err)
+		return problem.Refuse(problem.Unavailable, "The document is in object storage, which could not be read. Retry the request.").Because(err)
 	case errors.Is(err, outbox.ErrNoDocument):
 		return problem.Refuse(problem.NotFound, "The label was bought, but no document is stored. "+
 			"Print it from the carrier's portal; do not order it again.")
@@ -64,12 +58,10 @@ func Refusal(err error) *problem.Error {
 	case errors.Is(err, outbox.ErrNotFound):
 		return problem.Refuse(problem.NotFound, "Not found. Check the id, and that the API key belongs to the caller that placed the order.")
 	case errors.Is(err, outbox.ErrOverloaded), errors.Is(err, caller.ErrBusy):
-		return problem.Refuse(problem.Overloaded, "Nothing was stored. Repeat the request, with the same key, later.").
-			After(RetryBusy).Because(err)
+		return problem.Refuse(problem.Overloaded, "Nothing was stored. Repeat the request, with the same key, later.").Because(err)
 	case errors.Is(err, outbox.ErrUnavailable), errors.Is(err, context.Canceled), databaseAway(err):
 		return problem.Refuse(problem.Unavailable, "The database did not respond in time, so the request may have been applied. "+
-			"Retry it unchanged, with the same key.").
-			After(RetryBusy).Because(err)
+			"Retry it unchanged, with the same key.").Because(err)
 	default:
 		return problem.Refuse(problem.Internal, "Repeat the request with the same key; nothing is bought twice.").
 			Because(err)

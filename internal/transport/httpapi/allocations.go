@@ -30,7 +30,7 @@ func (a *api) changeCredit(w http.ResponseWriter, r *request, status int, change
 	if !out.Changed {
 		status = http.StatusOK
 	}
-	return writeJSON(w, status, creditChangeBody{newCreditBody(out.Credit), out.Changed, a.amountsUpdated(r, out.Stale)})
+	return writeJSON(w, status, creditChangeBody{newCreditBody(out.Credit), out.Changed, a.amountsUpdated(w, r, out.Stale)})
 }
 
 // maxAllocationBody has room for the most allocations, with each field on an indented line.

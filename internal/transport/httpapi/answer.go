@@ -3,7 +3,6 @@ package httpapi
 import (
 	"encoding/json/jsontext"
 	"net/http"
-	"strconv"
 
 	"waybill/internal/order"
 	"waybill/outbox"
@@ -42,7 +41,6 @@ type acceptedBody struct {
 
 func writeAccepted(w http.ResponseWriter, result order.Result) error {
 	w.Header().Set("Location", intentsPath+"/"+result.IntentID.String())
-	w.Header().Set("Retry-After", strconv.Itoa(int(retryInProgress.Seconds())))
 	return writeJSON(w, http.StatusAccepted, acceptedBody{
 		IntentID:     result.IntentID.String(),
 		State:        outbox.Pending,

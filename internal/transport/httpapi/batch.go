@@ -60,10 +60,14 @@ func (a *api) submitBatch(w http.ResponseWriter, r *request) error {
 		waiting.Go(func() { results[i] = a.batchResult(*r, item, started) })
 	}
 	waiting.Wait()
+	var retryAfter int
 	for _, result := range results {
-		if result.waited != "" {
+		if retryAfter = max(retryAfter, result.RetryAfter); result.waited != "" {
 			w.Header().Set("Preference-Applied", result.waited)
 		}
+	}
+	if retryAfter > 0 { // The batch is final once all its orders are.
+		w.Header().Set("Retry-After", strconv.Itoa(retryAfter))
 	}
 	return writeJSON(w, http.StatusOK, batchResponse{results})
 }

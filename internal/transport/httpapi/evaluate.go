@@ -52,9 +52,11 @@ func (a *api) evaluateChange(w http.ResponseWriter, r *request, run func(context
 	return a.evaluate(context.WithoutCancel(r.Context()), w, run)
 }
 
-// amountsUpdated reports whether the evaluation after a saved change succeeded, and logs the cause if it did not.
-func (a *api) amountsUpdated(r *request, stale error) bool {
+// amountsUpdated reports whether the evaluation after a saved change succeeded, and logs the cause if it did not. A repeat
+// of the request evaluates again.
+func (a *api) amountsUpdated(w http.ResponseWriter, r *request, stale error) bool {
 	if stale != nil {
+		setRetryAfter(w.Header(), retryEvaluation)
 		a.core.Logger.Warn("amounts are out of date until the next reconciliation run", zap.String("request_id", r.id), zap.Error(stale))
 	}
 	return stale == nil

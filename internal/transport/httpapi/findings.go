@@ -177,5 +177,5 @@ func (a *api) decideFindings(w http.ResponseWriter, r *request) error {
 		Changed        int      `json:"changed"`
 		AmountsUpdated bool     `json:"amounts_updated"`
 		Notes          []string `json:"notes,omitempty"`
-	}{out.Changed, a.amountsUpdated(r, out.Stale), out.Notes})
+	}{out.Changed, a.amountsUpdated(w, r, out.Stale), out.Notes})
 }

@@ -5,7 +5,6 @@ import (
 	"net/http"
 
 	"waybill/internal/contract/problem"
-	"waybill/internal/transport/apicore"
 )
 
 type healthBody struct {
@@ -29,10 +28,10 @@ func (a *api) healthz(w http.ResponseWriter, _ *request) error {
 // process is not about to stop.
 func (a *api) readyz(w http.ResponseWriter, r *request) error {
 	if a.core.Ready.Stopping() {
-		return problem.Refuse(problem.Unavailable, "The service is stopping.").After(apicore.RetryBusy)
+		return problem.Refuse(problem.Unavailable, "The service is stopping.")
 	}
 	if err := a.core.Ready.Err(r.Context()); err != nil {
-		return problem.Refuse(problem.Unavailable, "The database cannot commit orders.").After(apicore.RetryBusy).Because(fmt.Errorf("checking readiness: %w", err))
+		return problem.Refuse(problem.Unavailable, "The database cannot commit orders.").Because(fmt.Errorf("checking readiness: %w", err))
 	}
 	return writeJSON(w, http.StatusOK, healthBody{Status: "ready"})
 }

@@ -44,7 +44,6 @@ func (a *api) cancel(w http.ResponseWriter, r *request, id uuid.UUID) error {
 	status := http.StatusOK
 	if intent.FinishedAt == nil {
 		status = http.StatusAccepted
-		setRetryAfter(w.Header(), retryInProgress)
 	}
 	return writeJSON(w, status, apicore.NewIntentBody(intent))
 }

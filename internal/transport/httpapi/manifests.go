@@ -113,6 +113,9 @@ func scopeQuery(scope outbox.Scope) string {
 }
 
 func writeManifest(w http.ResponseWriter, status int, m outbox.Manifest, scope outbox.Scope) error {
+	if !m.Finished() {
+		setRetryAfter(w.Header(), retryInProgress)
+	}
 	return writeJSON(w, status, newManifestBody(m, scope, []leftOffBody{}))
 }
 
@@ -146,7 +149,6 @@ func (a *api) createManifest(w http.ResponseWriter, r *request) error {
 	if m.Finished() {
 		return writeManifest(w, http.StatusCreated, m, r.scope())
 	}
-	w.Header().Set("Retry-After", strconv.Itoa(int(retryInProgress.Seconds())))
 	return writeManifest(w, http.StatusAccepted, m, r.scope())
 }
 

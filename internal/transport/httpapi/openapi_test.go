@@ -191,6 +191,9 @@ func requireContract(t *testing.T, r *http.Request, sent string, got answer) {
 	response := c.response(name, operation, got.status)
 	about := fmt.Sprintf("%s (%s) was answered %d %s", name, r.URL, got.status, got.body)
 	require.NotNil(t, response.object, "%s: no such status is documented", about)
+	if r.Method != http.MethodHead { // Its response has no body to compare with.
+		requireRetryRule(t, name, got, about)
+	}
 	c.requireHeaders(t, response, got, about)
 	c.requireBody(t, response, r.Method, got, about)
 	// A batch succeeds even if some of its orders are invalid.

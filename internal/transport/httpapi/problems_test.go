@@ -30,7 +30,7 @@ func TestToRefusal(t *testing.T) {
 		want       problem.Code
 		retryAfter bool
 	}{
-		"Refusal":           {problem.Refuse(problem.RateLimited, "slow down"), problem.RateLimited, false},
+		"Refusal":           {problem.Refuse(problem.RateLimited, "slow down"), problem.RateLimited, true},
 		"Unauthenticated":   {caller.ErrUnauthenticated, problem.Unauthenticated, false},
 		"Busy":              {caller.ErrBusy, problem.Overloaded, true},
 		"NotFound":          {outbox.ErrNotFound, problem.NotFound, false},
@@ -44,8 +44,8 @@ func TestToRefusal(t *testing.T) {
 		"AdminShutdown":     {&pgconn.PgError{Code: "57P01"}, problem.Unavailable, true},
 		"TooManyClients":    {&pgconn.PgError{Code: "53300"}, problem.Unavailable, true},
 		"Deadlock":          {&pgconn.PgError{Code: "40P01"}, problem.Unavailable, true},
-		"OurStatement":      {&pgconn.PgError{Code: "42601"}, problem.Internal, false},
-		"AnythingElse":      {errors.New("a bug"), problem.Internal, false},
+		"OurStatement":      {&pgconn.PgError{Code: "42601"}, problem.Internal, true},
+		"AnythingElse":      {errors.New("a bug"), problem.Internal, true},
 		"CancelledByItself": {context.Canceled, problem.Unavailable, true},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -13,7 +13,6 @@ import (
 	"waybill/carrier/catalog"
 	"waybill/internal/contract/problem"
 	"waybill/internal/finance"
-	"waybill/internal/order"
 	"waybill/internal/order/printing"
 	"waybill/internal/platform/tracing"
 	"waybill/internal/records"
@@ -21,10 +20,10 @@ import (
 	"waybill/internal/transport/apicore"
 )
 
-// Retry-After values for unfinished orders.
-const (
-	retryInProgress = order.RetryInProgress
-	retryInDoubt    = order.RetryInDoubt
+// These are the values of Retry-After for a success whose work is unfinished.
+var (
+	retryInProgress = problem.RequestInProgress.RetryDelay()
+	retryInDoubt    = problem.PurchaseInDoubt.RetryDelay()
 )
 
 // api answers the HTTP contract. Everything it needs is given to it.
@@ -171,6 +170,9 @@ func writeBody(w http.ResponseWriter, status int, body []byte) {
 	if status >= http.StatusBadRequest {
 		contentType = problem.ContentType
 		setHelpLink(w.Header(), body)
+	}
+	if status == http.StatusAccepted { // A 202 is never final.
+		w.Header().Set("Retry-After", strconv.Itoa(int(retryInProgress.Seconds())))
 	}
 	w.Header().Set("Content-Type", contentType)
 	w.Header().Set("Content-Length", strconv.Itoa(len(body)))

@@ -158,6 +158,9 @@ func (a *api) voidLabels(w http.ResponseWriter, r *request) error {
 	bodies := make([]voidResultBody, len(results))
 	for i, result := range results {
 		bodies[i] = voidResultBody(result)
+		if result.Result == string(outbox.VoidRequested) {
+			setRetryAfter(w.Header(), retryInProgress)
+		}
 	}
 	return writeJSON(w, http.StatusOK, map[string][]voidResultBody{"results": bodies})
 }

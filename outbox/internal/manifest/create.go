@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
@@ -19,6 +20,9 @@ import (
 // createLock is the advisory lock under which manifests are created. They are rare, and two that overlap
 // would otherwise fail on each other's labels.
 const createLock = 0x77617962_6d616e69
+
+// retryClosing is how long a caller should wait for an earlier close of the same account.
+const retryClosing = 5 * time.Second
 
 // Create commits a manifest with its labels and jobs. If the key has been used for the same request, it
 // returns that manifest as it is now, and replayed is true.
@@ -142,7 +146,8 @@ func (c *creation) refuseSecondClose(ctx context.Context, tx pgx.Tx, p plan) err
 		}
 		if pending {
 			return problem.Refuse(problem.ManifestBlocked, fmt.Sprintf(
-				"Account %s is already being closed for %s. Retry when that manifest has finished.", c.carriers.Name(g.carrier), labels[0].shipDate))
+				"Account %s is already being closed for %s. Retry when that manifest has finished.", c.carriers.Name(g.carrier), labels[0].shipDate)).
+				After(retryClosing)
 		}
 	}
 	return nil

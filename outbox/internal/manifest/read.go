@@ -268,7 +268,7 @@ func (s *Service) Document(ctx context.Context, scope query.Scope, id uuid.UUID,
 		return carrier.Document{}, problem.Refuse(problem.Forbidden,
 			"This form may list other callers' parcels. An operator can download it with callers=all, or from the console.")
 	case documentPending:
-		return d, problem.Refuse(problem.DocumentPending, "The form exists, and its document is still being fetched from the carrier.").After(time.Second)
+		return d, problem.Refuse(problem.DocumentPending, "The form exists, and its document is still being fetched from the carrier.")
 	case documentLost:
 		return d, problem.Refuse(problem.NotFound,
 			"The form exists, but the carrier cannot supply its document again. Print it from the carrier's portal, or have the driver scan each parcel.")
