@@ -54,17 +54,20 @@ func verdictOf(p records.Parcel, label *labelView) verdict {
 	case label == nil:
 		return verdict{Tone: "bad", Title: "This order has no label to ship."}
 	}
-	var obstacles []string
+	var obstacles shippable.Obstacles
+	var reasons []string
 	for o := range strings.FieldsSeq(label.Standing.Obstacles) {
-		obstacles = append(obstacles, obstacleReasons[shippable.Obstacle(o)])
+		obstacles, reasons = append(obstacles, shippable.Obstacle(o)), append(reasons, obstacleReasons[shippable.Obstacle(o)])
 	}
 	switch {
 	case p.Scanned:
-		return departure(p, obstacles)
-	case len(obstacles) > 0:
-		return verdict{"bad", "Do not ship this parcel with this label.", obstacles}
+		return departure(p, reasons)
+	case len(obstacles) == 0:
+		return clearance(p, label)
+	case obstacles.Has(shippable.Replaced), obstacles.ToPrinting() != "" && !obstacles.Has(shippable.Cancelled):
+		return verdict{"bad", "Do not ship with this label.", reasons} // The parcel may have another.
 	}
-	return clearance(p, label)
+	return verdict{"bad", "Do not ship this parcel.", reasons}
 }
 
 // departure is the verdict on a parcel that the carrier has scanned.

@@ -42,7 +42,7 @@ func setLabel(assignments string) string {
 func TestEveryRoleSeesFirstWhetherAParcelMayShip(t *testing.T) {
 	t.Parallel()
 	f := setup(t, Settings{})
-	const stop = "bad: Do not ship this parcel with this label. "
+	const stop, withdrawn = "bad: Do not ship this parcel. ", "bad: Do not ship with this label. "
 	void := setLabel(`void_state = 'voided', void_requested_at = now(), voided_at = now()`)
 	want := map[string]string{}
 	for text, changes := range map[string][]string{
@@ -51,9 +51,9 @@ func TestEveryRoleSeesFirstWhetherAParcelMayShip(t *testing.T) {
 		"warn: Check this parcel before it ships. A form":    {setLabel(`warning = 'forms_not_recovered'`)},
 		"warn: Keep this parcel back until a supervisor":     {refuse},
 		stop + "The order is cancelled.":                     {cancel, refuse},
-		stop + "The label is voided.":                        {void},
+		withdrawn + "The label is voided.":                   {void},
 		stop + "The label is on hold.":                       {setLabel(`held = true`)},
-		stop + "The label's void has been requested.":        {setLabel(`void_state = 'requested', void_requested_at = now()`)},
+		withdrawn + "The label's void has been requested.":   {setLabel(`void_state = 'requested', void_requested_at = now()`)},
 		"info: This parcel has left.":                        {scan},
 		"warn: This parcel had already left. The order is":   {scan, cancel, refuse},
 		"bad: This parcel has left, although it was stopped": {void, scan},
@@ -66,7 +66,7 @@ func TestEveryRoleSeesFirstWhetherAParcelMayShip(t *testing.T) {
 		want[id] = text
 	}
 	for situation, texts := range map[string][2]string{
-		"bought":  {stop + "A later version has replaced", "good: This parcel may ship."},
+		"bought":  {withdrawn + "A later version has replaced", "good: This parcel may ship."},
 		"doubt":   {stop + "A later version of the label is being bought.", "info: This parcel has no label yet."},
 		"refused": {"warn: Check this parcel before it ships. An attempt to replace", "bad: This order has no label to ship."},
 	} {
