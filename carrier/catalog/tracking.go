@@ -21,7 +21,8 @@ type Tracking struct {
 }
 
 const (
-	maxDailyRequests = 1_000_000
+	// maxDailyRequests covers 400 labels a second at a carrier that takes one parcel in a request, and fits into an SQL integer.
+	maxDailyRequests = 1_000_000_000
 
 	// maxHorizon is how long a tracking number is trusted not to be reused.
 	maxHorizon = 90 * 24 * time.Hour

@@ -32,10 +32,14 @@ func TestTrackingSettings(t *testing.T) {
 	got := all.Settings("sim").Tracking
 	require.Equal(t, []any{true, true, 7}, []any{got.Delivery, got.Prepaid, got.AutoVoidsPerDay})
 
+	_, err = load(good, "{daily_requests: 656640000}")
+	require.NoError(t, err, "400 labels a second, each followed to its delivery by 19 requests")
+
 	production := strings.Replace(good, "http://127.0.0.1:8090", "https://carrier.example", 1)
 	other := strings.NewReplacer("keyed", "blind\n    secret_env: S", "SIM-1", `"123456789"`).Replace(good)
 	for _, tt := range []struct{ entry, section, want string }{
 		{good, "{}", "daily_requests: must be from 1"},
+		{good, "{daily_requests: 1000000001}", "daily_requests: must be from 1"},
 		{good, "{daily_requests: 1, budget: 2}", "budget"},
 		{good, "{daily_requests: 1, first_check_after: -1h}", "first_check_after: must be"},
 		{good, "{daily_requests: 1, horizon: 24h}", "unused_after: must be"},
