@@ -29,6 +29,9 @@ type settings struct {
 	Short        bool          `help:"Run every part at a tiny size, and check counts but no times. This overrides the sizes and durations."`
 	Idle         time.Duration `default:"10m" help:"How long part idle leaves its accounts idle (default ${default})."`
 	Snapshot     time.Duration `default:"10m" help:"How long the parts snapshot/… measure while a snapshot is held (default ${default})."`
+	Hour         time.Duration `default:"1h" help:"How long part hour lasts. Its schedule shrinks with it (default ${default})."`
+	HourRate     float64       `default:"400" help:"Orders a second of part hour (default ${default})."`
+	Prometheus   string        `default:"prometheus" placeholder:"PROGRAM" help:"The Prometheus server of part hour. make bench names Debian's."`
 	TrackLatency time.Duration `default:"300ms" help:"The carrier's time for a tracking request (default ${default})."`
 }
 
@@ -50,6 +53,9 @@ func (s settings) Validate() error {
 	}
 	if s.Snapshot < 2*time.Second {
 		return errors.New("--snapshot must be at least 2s")
+	}
+	if s.Hour < time.Minute || s.HourRate < 1 {
+		return errors.New("--hour must be at least 1m, and --hour-rate at least 1")
 	}
 	if s.Turns < 1 {
 		return errors.New("--turns must be at least 1")

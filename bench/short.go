@@ -27,7 +27,7 @@ const (
 func (s settings) shortened() settings {
 	s.Duration, s.Peak, s.Idle = 200*time.Millisecond, time.Second, time.Second
 	s.Rate, s.Clients, s.Turns, s.TrackLatency = shortRate, 2, 1, 10*time.Millisecond
-	s.Snapshot = 2 * time.Second
+	s.Snapshot, s.Hour, s.HourRate = 2*time.Second, 12*time.Second, shortRate
 	s.Labels, s.History, s.Keys = 2000, 200, 1000
 	return s
 }

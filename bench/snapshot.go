@@ -108,9 +108,11 @@ func (r *run) holdSnapshotUnder(source load.Source, kafka *broker, report func(s
 		}
 		r.report.addSnapshotRate(w, source.PerSecond)
 		report(w)
-		if err := s.replaceWorker(lease); err != nil {
+		replaced, err := s.replaceWorker(lease)
+		if err != nil {
 			return err
 		}
+		r.report.add(replaced...)
 		if err := release(); err != nil {
 			return err
 		}

@@ -7,9 +7,9 @@ import (
 	"waybill/internal/platform/loop"
 )
 
-// replaceWorker kills the worker and starts another. It reports the time until every order that was accepted before the
+// replaceWorker kills the worker and starts another. Its figures include the time until every order that was accepted before the
 // kill has finished, and stops waiting at twice the target.
-func (s *stack) replaceWorker(lease time.Duration) error {
+func (s *stack) replaceWorker(lease time.Duration) ([]figure, error) {
 	ctx, target := s.run.ctx, lease+time.Minute
 	killed := time.Now()
 	s.worker.Kill()
@@ -27,26 +27,26 @@ func (s *stack) replaceWorker(lease time.Duration) error {
 		return nil
 	}
 	if err := count(); err != nil {
-		return err
+		return nil, err
 	}
-	s.run.report.add(
-		figure{What: "worker killed: unfinished orders", Value: float64(open)},
-		figure{What: "worker killed: orders that it had leased", Value: float64(leased)},
-	)
+	figures := []figure{
+		{What: "worker killed: unfinished orders", Value: float64(open)},
+		{What: "worker killed: orders that it had leased", Value: float64(leased)},
+	}
 	if err := s.startWorker(nil); err != nil {
-		return err
+		return nil, err
 	}
 	for open > 0 && time.Since(killed) < 2*target {
 		if err := loop.Sleep(ctx, time.Second); err != nil {
-			return err
+			return nil, err
 		}
 		if err := count(); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	s.run.report.add(figure{What: "worker killed: time until those orders finished", Value: time.Since(killed).Seconds(), Unit: "s", AtMost: target.Seconds()})
+	figures = append(figures, figure{What: "worker killed: time until those orders finished", Value: time.Since(killed).Seconds(), Unit: "s", AtMost: target.Seconds()})
 	if open > 0 {
-		s.run.report.add(figure{What: "worker killed: still unfinished when the wait ended", Value: float64(open), Below: 1, Count: true})
+		figures = append(figures, figure{What: "worker killed: still unfinished when the wait ended", Value: float64(open), Below: 1, Count: true})
 	}
-	return nil
+	return figures, nil
 }

@@ -9,6 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/HdrHistogram/hdrhistogram-go"
 	"golang.org/x/sync/errgroup"
 
 	"waybill/test/load"
@@ -30,7 +31,8 @@ type traffic struct {
 	senders     *errgroup.Group
 
 	mu    sync.Mutex
-	added []time.Duration // the added latency of each of the packer's parcels, oldest first
+	added []time.Duration         // the added latency of each of the packer's parcels, oldest first
+	took  *hdrhistogram.Histogram // the time to accept each of the load's orders, in microseconds
 }
 
 func (s *stack) startTraffic(source load.Source) (*traffic, error) {
@@ -45,7 +47,7 @@ func (s *stack) startTraffic(source load.Source) (*traffic, error) {
 	}
 	ctx, stop := context.WithCancel(s.run.ctx)
 	senders, ctx := errgroup.WithContext(ctx)
-	t := &traffic{source: source, stopSending: stop, stopped: ctx.Done(), senders: senders}
+	t := &traffic{source: source, stopSending: stop, stopped: ctx.Done(), senders: senders, took: newHistogram()}
 	senders.Go(func() error { return l.Stream(ctx, t.count, source) })
 	senders.Go(func() error { return t.pack(ctx, packer) })
 	return t, nil
@@ -55,6 +57,9 @@ func (t *traffic) count(shot load.Shot) {
 	switch shot.Status {
 	case http.StatusAccepted:
 		t.accepted.Add(1)
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		_ = t.took.RecordValue(max(shot.Took.Microseconds(), 1)) // No response is waited for that long.
 	case http.StatusServiceUnavailable, http.StatusTooManyRequests:
 		t.refused.Add(1)
 	default:

@@ -38,8 +38,9 @@ test-postgres: $(PG_PREFIX)/bin/postgres ## Run test, test-crash and test-long o
 
 PEAK ?= 1m
 test-all: BENCHFLAGS = --short
-bench: build bin/bench seaweed $(lastword $(RELEASE_TREES)) ## Run the benchmarks (ONLY=latency, PEAK=1m, BENCHFLAGS=--help; --short in make test-all)
-	$(BATCH) bin/bench --against=$(lastword $(RELEASE_TREES))/bin --peak=$(PEAK) $(if $(ONLY),--only=$(ONLY)) $(BENCHFLAGS)
+bench: build bin/bench seaweed $(lastword $(RELEASE_TREES)) $(PROMETHEUS) ## Run the benchmarks (ONLY=hour, PEAK=1m, BENCHFLAGS=--help; --short in make test-all)
+	$(BATCH) bin/bench --against=$(lastword $(RELEASE_TREES))/bin --prometheus=$(PROMETHEUS)/usr/bin/prometheus --peak=$(PEAK) \
+		$(if $(ONLY),--only=$(ONLY)) $(BENCHFLAGS)
 
 # The benchmark is a separate module, so that the systems it compares are not dependencies of Waybill.
 bin/bench:

@@ -3,7 +3,9 @@ package main
 import (
 	"bytes"
 	"encoding/json/v2"
+	"maps"
 	"regexp"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -85,6 +87,18 @@ func (j *journal) reportSales(ctx *fasthttp.RequestCtx) {
 	j.mu.Lock()
 	defer j.mu.Unlock()
 	ctx.SetBodyString(strconv.Itoa(len(j.sold)))
+}
+
+// reportParcels responds with the USPS tracking numbers of the labels sold so far.
+func (j *journal) reportParcels(ctx *fasthttp.RequestCtx) {
+	j.mu.Lock()
+	ids := slices.Collect(maps.Keys(j.sold))
+	j.mu.Unlock()
+	numbers := make([]string, len(ids))
+	for i, id := range ids {
+		numbers[i] = uspsNumber(id)
+	}
+	_ = json.MarshalWrite(ctx, numbers) // It writes to memory.
 }
 
 // reportRequests responds with the requests that were recorded since the previous report.

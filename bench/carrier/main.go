@@ -83,6 +83,8 @@ func (c *carrier) control(ctx *fasthttp.RequestCtx) {
 	switch string(ctx.Path()) {
 	case "/sales":
 		c.journal.reportSales(ctx)
+	case "/parcels":
+		c.journal.reportParcels(ctx)
 	case "/requests":
 		c.journal.reportRequests(ctx)
 	default:
@@ -120,6 +122,9 @@ func (c *carrier) handle(ctx *fasthttp.RequestCtx) {
 	case path == "/labels/v3/label-reprint":
 		time.Sleep(latency)
 		c.reprintUSPS(ctx)
+	case path == "/scan-forms/v3/scan-form":
+		time.Sleep(latency)
+		c.manifestUSPS(ctx)
 	case path == "/api/shipments/v2409/ship":
 		time.Sleep(latency)
 		c.sellUPS(ctx)

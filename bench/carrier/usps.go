@@ -1,6 +1,7 @@
 package main
 
 import (
+	"encoding/json/jsontext"
 	"encoding/json/v2"
 	"fmt"
 	"hash/maphash"
@@ -34,10 +35,26 @@ func (c *carrier) uspsID(ctx *fasthttp.RequestCtx) uint64 {
 	return maphash.Bytes(c.seed, ctx.Request.Header.Peek("X-Idempotency-Key"))
 }
 
+func uspsNumber(id uint64) string { return fmt.Sprintf("92%020d", id) }
+
 func (c *carrier) writeUSPSLabel(ctx *fasthttp.RequestCtx, id uint64) {
-	fmt.Fprintf(ctx, `{"trackingNumber":"92%020d","postage":7.95,"extraServices":[],"fees":[],"zone":"04","labelImage":"`, id)
+	fmt.Fprintf(ctx, `{"trackingNumber":%q,"postage":7.95,"extraServices":[],"fees":[],"zone":"04","labelImage":"`, uspsNumber(id))
 	ctx.Response.AppendBody(c.encoded)
 	ctx.Response.AppendBodyString(`"}`)
+}
+
+// manifestUSPS returns a SCAN form with every parcel of the request.
+func (c *carrier) manifestUSPS(ctx *fasthttp.RequestCtx) {
+	var form struct {
+		Shipment struct {
+			Numbers jsontext.Value `json:"trackingNumbers"`
+		} `json:"shipment"`
+	}
+	if err := json.Unmarshal(ctx.PostBody(), &form); err != nil {
+		ctx.Error(`{}`, fasthttp.StatusBadRequest)
+		return
+	}
+	fmt.Fprintf(ctx, `{"manifestNumber":"%d","trackingNumbers":%s,"SCANFormImage":%q}`, ctx.ID(), []byte(form.Shipment.Numbers), c.encoded)
 }
 
 // trackUSPS returns eight events for every parcel, newest first: one every six hours from the start of its mailing date.
