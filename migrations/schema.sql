@@ -2249,10 +2249,10 @@ CREATE TRIGGER idempotency_keys_gate BEFORE UPDATE OF lease_token ON public.idem
 -- reconcile/store: Enforces that an invoice's lines are deleted with it, in place of a foreign key.
 CREATE TRIGGER invoices_take_their_lines AFTER DELETE ON public.invoices REFERENCING OLD TABLE AS gone FOR EACH STATEMENT EXECUTE FUNCTION public.delete_lines_of_invoices();
 
--- outbox/internal/void: Covers for a call of release 0.1 that is in flight during an upgrade, by voiding the label of a cancelled order.
+-- outbox/internal/void: Covers for a call of release 0.1 that is in flight during a direct upgrade, by voiding the label of a cancelled order.
 CREATE CONSTRAINT TRIGGER label_intents_cancelled_purchase AFTER UPDATE OF finished_at ON public.label_intents DEFERRABLE INITIALLY DEFERRED FOR EACH ROW WHEN (((new.state = 'purchased'::text) AND (old.state <> 'purchased'::text) AND (new.cancelled_by IS NOT NULL))) EXECUTE FUNCTION public.void_cancelled_purchase();
 
--- outbox/internal/query: Covers for a call of release 0.1 that is in flight during an upgrade, by setting the end_reason that lists need.
+-- outbox/internal/query: Covers for a call of release 0.1 that is in flight during a direct upgrade, by setting the end_reason that lists need.
 CREATE TRIGGER label_intents_end_reason AFTER UPDATE OF finished_at ON public.label_intents FOR EACH ROW WHEN (((new.state = ANY (ARRAY['rejected'::text, 'failed'::text])) AND (new.end_reason IS NULL))) EXECUTE FUNCTION public.default_end_reason();
 
 -- outbox/internal/maintenance: Erases an order's personal data in other tables when erased_at is set.
@@ -2348,7 +2348,7 @@ CREATE TRIGGER manifest_labels_mark_new AFTER INSERT ON public.manifest_labels R
 -- internal/finance: Enforces that a closed month is not closed again, by numbering each close after the last reopening.
 CREATE TRIGGER number_month_close BEFORE INSERT ON public.month_closes FOR EACH ROW EXECUTE FUNCTION public.number_month_close();
 
--- internal/operations/storage: Covers for release 0.2 during an upgrade, by moving its deletions to document_deletions.
+-- internal/operations/storage: Covers for release 0.2 during a direct upgrade, by moving its deletions to document_deletions.
 CREATE TRIGGER redirect BEFORE INSERT ON public.object_deletions FOR EACH ROW EXECUTE FUNCTION public.redirect_object_deletion();
 
 -- outbox/internal/dispatch: Covers for release 0.7 during an upgrade, by dating a renewed reservation under the account's lock.

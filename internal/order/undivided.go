@@ -10,9 +10,9 @@ import (
 	"waybill/outbox"
 )
 
-// Covers for release 0.7.0, which shortened a long company that is now divided. After a restore, an account that has
-// only a key is sent the lost call again, and recognises it only if the bytes are the same. Any other account is asked
-// for the label instead.
+// Covers for release 0.7.0, whose calls a restore may lose even after a direct upgrade. That release shortened a long company
+// that is now divided. After a restore, an account that has only a key is sent the lost call again, and recognises it only if the
+// bytes are the same. Any other account is asked for the label instead.
 
 // schemaAfter070 is the first schema that release 0.7.0 does not have.
 const schemaAfter070 = 98

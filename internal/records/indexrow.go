@@ -75,7 +75,7 @@ func (x *indexer) index(ctx context.Context, ids []uuid.UUID) error {
 	}
 	_, err = x.tx.Exec(ctx, `
 		INSERT INTO order_search (created_at, intent_id, stale, carrier, shop, identifiers, personal, personal_words, trigrams, with_email)
-		-- Release 0.4 may rebuild a stale row, and would drop its email address.
+		-- Covers for release 0.4 during a direct upgrade. Its API may rebuild a stale row, and would drop the email address.
 		SELECT created_at, intent_id, stale, carrier, shop, identifiers, personal, personal_words, trigrams, NOT stale
 		FROM json_populate_recordset(NULL::order_search, $1::text::json)
 		ON CONFLICT (created_at, intent_id) DO UPDATE

@@ -9,9 +9,11 @@ import (
 	"waybill/internal/contract/shippable"
 )
 
-// RepairViews returns a periodic task for [StoredViews]. Covers for release 0.6.0 and 0.7.0, which refresh that table without knowing
-// some of its views. The task marks the parcels of those views when it starts, and then only if one of those releases has been
-// running since its last call.
+// RepairViews returns a periodic task for [StoredViews].
+//
+// Covers for release 0.6.0 and 0.7.0 during a direct upgrade. They refresh that table without knowing some of its views, and leave
+// it incomplete. The task marks the parcels of those views when it starts, and then only if one of those releases has been running
+// since its last call.
 func RepairViews(db *pgxpool.Pool) func(context.Context) error {
 	due := true
 	return func(ctx context.Context) error {

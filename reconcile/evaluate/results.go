@@ -15,7 +15,7 @@ var isPublished = record.Published("@run::bigint")
 
 // writeResults stores the results of this run, without any effect until [evaluation.saveCheckpoint].
 func (e *evaluation) writeResults(ctx context.Context) error {
-	// Release 0.7 would take the unpublished rows for its own if it could resume.
+	// Covers for release 0.7, which would take the unpublished rows for its own if it could resume.
 	err := e.exec(ctx, "saving results", fmt.Sprintf(`
 		UPDATE reconcile_checkpoints SET checkpoint = NULL WHERE carrier = @carrier AND checkpoint ->> 'Version' <> '%d'`, checkpointVersion))
 	if err != nil {

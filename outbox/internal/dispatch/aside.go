@@ -12,7 +12,7 @@ import (
 	"waybill/outbox/internal/dispatch/policy"
 )
 
-// maxAside is how long a ticket stays set aside before its order decides again. Workers of 0.5.0 wake such a ticket, but never release it.
+// maxAside is how long a ticket stays set aside before its order decides again, so that an order is never forgotten there.
 const maxAside = 15 * time.Minute
 
 // timeAside returns how long a ticket is set aside at most. No round releases a trial outside the shared schedule, so its order wakes for it.

@@ -48,10 +48,8 @@ func (d *Dispatcher) Begin(ctx context.Context, tx pgx.Tx, accounts []Account, w
 		INSERT INTO dispatch_accounts (carrier)
 		SELECT name FROM unnest($1::text[]) AS name WHERE (SELECT true `+accountstate.DispatchRow("name")+`) IS NULL
 		ON CONFLICT (carrier) DO NOTHING`, names)
-	// All sessions lock in one order. Workers of earlier releases book slots without the first lock.
-	batch.Queue(`
-		SELECT (SELECT true `+accountstate.DispatchRow("name")+` FOR NO KEY UPDATE), (SELECT true `+slotRow("name")+` FOR UPDATE)
-		FROM unnest($1::text[]) AS name`, names)
+	// All sessions lock in one order. An account's lock also protects its row in carrier_request_slots.
+	batch.Queue(`SELECT (SELECT true `+accountstate.DispatchRow("name")+` FOR NO KEY UPDATE) FROM unnest($1::text[]) AS name`, names)
 	s.queueReadPermits(batch, work)
 	flights := d.flights.Current()
 	d.queueLoad(batch, accounts, flights.Positions, s.accounts)
