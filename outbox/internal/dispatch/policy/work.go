@@ -24,7 +24,10 @@
 //     hours, and a caller can end a wait but cannot undo a failure.
 //   - With the default budget of 10, five orders in doubt trip the breaker. The budget refills, so trials send about 20 more orders to
 //     review in the first hour, and 14 in each further hour. Each further service, destination or caller whose orders fail can add about
-//     ten.
+//     ten. A budget is earned back by 200 readable responses, so the default keeps an account selling while up to 5% of its
+//     outcomes are unknown, and a budget of 40 does so up to 20%.
+//   - A label that cannot be stored counts as a call in flight while its worker keeps trying. After a lock or a failover, the
+//     account therefore continues by itself.
 //   - Orders are told apart by service, destination and caller. If five orders in doubt have none of those in common, they trip the whole
 //     account, whose other orders then wait up to five minutes for a trial.
 package policy
