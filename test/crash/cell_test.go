@@ -115,7 +115,7 @@ func (c cell) chosen() bool {
 
 // promised tells whether the laws are promised for the cell. A carrier without a key is not safe from
 // a process that sleeps between its last look at the lease and the send until everybody else has
-// given up on it (docs/contributors/architecture.md, "What is not promised"). Nor is an order that
+// given up on it (docs/operators/go-live.md, "Ways to pay twice"). Nor is an order that
 // leaves a keyed carrier because lookups found nothing: the other carrier does not know the key.
 func (c cell) promised() bool {
 	sleepsLong := c.way.mode == oversleeping || c.way.mode == crossing

@@ -29,7 +29,7 @@ const (
 // leapsOf are the leaps that the promise to a class holds for. Leases end by the clock of Postgres, and a
 // wrong clock ends them early or late: for carriers that honour a key, or are never called again, that may be by
 // any length. A look-up carrier's quiet period is waited for by the same clock, and a stroke forward between
-// two look-ups is taken off it: docs/contributors/architecture.md does not promise anything then. So there are strokes back, from
+// two look-ups is taken off it: docs/operators/go-live.md does not promise anything then. So there are strokes back, from
 // which the clock is slewed to the right time as time daemons do it, and strokes forward within the slack. Slewing
 // half a minute would take two: TestClock has that leap.
 func leapsOf(class simserver.Mode) []time.Duration {
