@@ -137,6 +137,9 @@ paths:
 
         An operator can repeat a refused void, with the same `Idempotency-Key`. Ask the carrier again, and do not replay
         the refusal. Never report a label as voided if the carrier says that it has been used.
+
+        Pass on the carrier's own code and message with a refusal. If the carrier fails or asks you to wait, respond with
+        an error, such as status 503.
       parameters:
         - $ref: "#/components/parameters/LabelID"
         - $ref: "#/components/parameters/IdempotencyKey"
