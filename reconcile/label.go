@@ -20,6 +20,10 @@
 //     to_pay offsets negative invoices across the account.
 //   - Credits are open items. Each cent is allocated once, and automatically only if the match is clear, because a wrong guess releases a
 //     charge that is still owed back.
+//   - Ingest and evaluation share only tables, so results do not depend on file names or arrival order.
+//   - Charges are matched by billing account, but stored invoices never move, because payments, finding ids and closed months refer to
+//     them. An evaluation reads its partner accounts instead.
+//   - Waybill claims by itself only what it can prove. A price above the quote is often a legitimate correction.
 //   - Of two conflicting versions of an invoice, the cheaper counts until someone chooses.
 //   - A label price of 0 counts as unknown, because release 0.1 stored FedEx labels that way.
 //   - A write-off is an acknowledged finding with a date, because released clients know only the existing states.

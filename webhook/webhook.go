@@ -13,6 +13,10 @@
 //   - After a rest it gets all new events, until it has refused 32 in a row. From then on it gets only probes of a few events.
 //   - A probe, and the batches after a recovery, use the events that are least like those that have failed.
 //
+// A probe has at most eight events: the newest, and those of other types and shops. A handler that fails on some orders, one
+// type or one shop therefore delays the other events by one rest. The delay can be longer if nearly all new events fail and
+// only their orders tell them apart.
+//
 // An endpoint can also be a Kafka topic. It shares the tables, the log and redelivery, but [Sender.Publish] delivers its
 // events in order and never gives them up.
 package webhook

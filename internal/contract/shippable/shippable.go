@@ -16,6 +16,7 @@
 //
 // Design decisions:
 //
+//   - Whether a label may ship is derived on each read, because a stored flag would have to change on every version of a parcel at once.
 //   - A void is not a cancellation. A caller may ship a label that it could not refund, and cancelled_by tells programs not to order the
 //     next version. A refused void therefore only keeps the label out of waves.
 //   - An operator's cancellation stops earlier labels without voiding them. Without tracking, Waybill cannot know whether an earlier

@@ -11,6 +11,9 @@
 //     and no row has to be archived twice.
 //   - Invoice lines are not summarised. A late credit, a withdrawal or a changed rule can need any line. The price is that a full
 //     evaluation reads the archive.
+//   - carrier_calls and settlement_keys have no foreign keys to intents or labels, because their rows outlive an archived order.
+//   - An intent has no foreign key to its label. Without an index, deleting a label would scan all intents; with one, no purchase would
+//     be a heap-only update. Reconciliation reports an intent whose label is missing.
 //   - Decisions stay in carrier_calls. They are part of the audit log, and name people.
 package archive
 

@@ -1,5 +1,6 @@
 // Package monitor makes failures of background work visible. A gauge disappears when it is not refreshed, a periodic task
-// exports how overdue it is, and the log reports changes of state instead of every failure.
+// exports how overdue it is, and the log reports changes of state instead of every failure. A different cause is logged at once.
+// Tasks that fail together share a reminder, which lists them in failing_tasks.
 //
 // A timestamp beside a stale gauge would protect only the queries that read the timestamp, and NaN would spoil a sum over processes.
 package monitor

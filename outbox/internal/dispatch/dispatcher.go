@@ -13,7 +13,8 @@
 // Parked work has no job, because nothing would recover one that is stranded in River's state pending, and River could
 // apply the result of the parking run to the next run. A round runs when a timer or a response frees capacity, and at least
 // once a second. It also wakes a ticket at its wake_at, for a deadline or a cancellation, and when another choice of its
-// route becomes better. A round in which nothing can change takes no lock and writes nothing.
+// route becomes better. A round in which nothing can change takes no lock and writes nothing. To choose what goes next, a round
+// compares the oldest ticket of each priority and caller, so a packer's order overtakes a wave.
 //
 // Design decisions:
 //
