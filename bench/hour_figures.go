@@ -63,8 +63,13 @@ func (h *hour) judgeAcceptance() {
 // piles returns the work that waits for the background tasks, and the sizes of the tables that should level off.
 func (h *hour) piles() ([]figure, error) {
 	piles := []figure{
-		{What: "stale marks"}, {What: "expired keys"}, {What: "overdue checks"}, {What: "search index lag", Unit: "s"},
-		{What: "river_job", Unit: "MB"}, {What: "stale_marks", Unit: "MB"}, {What: "idempotency_keys", Unit: "MB"},
+		{What: "stale marks"},
+		{What: "expired keys"},
+		{What: "overdue checks"},
+		{What: "search index lag", Unit: "s"},
+		{What: "river_job", Unit: "MB"},
+		{What: "stale_marks", Unit: "MB"},
+		{What: "idempotency_keys", Unit: "MB"},
 	}
 	values := make([]any, len(piles))
 	for i := range piles {

@@ -37,9 +37,14 @@ type clientTrial struct {
 
 func clientTrials() []clientTrial {
 	trials := []clientTrial{
-		{fault: simserver.OutOfFunds}, {fault: simserver.AccountRefused}, {fault: simserver.UpstreamOutage}, {fault: simserver.MissingPieces},
-		{fault: simserver.RefuseGeneric, refused: true}, {fault: simserver.UnexplainedOutage, dialect: "easypost"},
-		{fault: simserver.PaidButFailed, dialect: "easyship", refused: true}, {dialect: "easypost", slowFile: true},
+		{fault: simserver.OutOfFunds},
+		{fault: simserver.AccountRefused},
+		{fault: simserver.UpstreamOutage},
+		{fault: simserver.MissingPieces},
+		{fault: simserver.RefuseGeneric, refused: true},
+		{fault: simserver.UnexplainedOutage, dialect: "easypost"},
+		{fault: simserver.PaidButFailed, dialect: "easyship", refused: true},
+		{dialect: "easypost", slowFile: true},
 	}
 	for _, rule := range everyFault(1, 1) {
 		trials = append(trials, clientTrial{fault: rule.Fault, refused: rule.Fault == simserver.Refuse})

@@ -61,7 +61,7 @@ type serveCommand struct {
 	AdminAddr  string        `name:"admin-addr" env:"WAYBILL_API_ADMIN_ADDR,WAYBILL_ADMIN_ADDR" default:"127.0.0.1:9080" placeholder:"HOST:PORT" help:"Listen address for the API's /metrics, /healthz, /readyz and /debug/pprof/ (default ${default}). Keep it private."`
 	Carriers   string        `env:"WAYBILL_CARRIERS" required:"" placeholder:"FILE" help:"Path of carriers.yaml: the carriers and their limits, the default carrier, the default sender."`
 	CallerRate float64       `name:"caller-rate" env:"WAYBILL_CALLER_RATE" default:"5000" placeholder:"N" help:"Writes per second allowed per caller and process, with a burst of twice that (default ${default}). Further requests get 429."`
-	AcceptWait time.Duration `name:"accept-wait" env:"WAYBILL_ACCEPT_WAIT" default:"200ms" placeholder:"DURATION" help:"Target time to store an order (default ${default}). Orders that would take longer get 503."`
+	AcceptWait time.Duration `name:"accept-wait" env:"WAYBILL_ACCEPT_WAIT" default:"200ms" placeholder:"DURATION" help:"Target time to store an order (default ${default}). Orders get 503 while more are queued than can be stored in that time."`
 	MaxWaiting int           `name:"max-waiting" env:"WAYBILL_MAX_WAITING" default:"2000" placeholder:"N" help:"Maximum orders waiting with Prefer: wait or over gRPC (default ${default}). Further ones get an immediate response."`
 	LogLevel   string        `name:"log-level" env:"WAYBILL_LOG_LEVEL" default:"info" enum:"debug,info,warn,error" help:"Log level: debug, info, warn or error (default ${default}). Requests are logged at info."`
 }

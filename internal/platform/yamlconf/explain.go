@@ -76,7 +76,7 @@ func (e *explainer) add(node ast.Node, path, detail string) {
 // check compares a node with its type. subject is how a message refers to the node.
 func (e *explainer) check(node ast.Node, t reflect.Type, path, subject string) {
 	t = indirect(t)
-	fits := false
+	var fits bool
 	switch n := node.(type) {
 	case nil, *ast.NullNode:
 		return
