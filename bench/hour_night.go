@@ -51,7 +51,7 @@ func plantErrors(parcels []string) (lines []invoiceLine, want []finding) {
 }
 
 func writeInvoice(path string, lines []invoiceLine) (err error) {
-	file, err := os.Create(path) //nolint:gosec // G304: the benchmark's own folder.
+	file, err := os.Create(path)
 	if err != nil {
 		return err
 	}
