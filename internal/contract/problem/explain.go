@@ -135,7 +135,7 @@ var explanations = map[Code]Explanation{
 			"`superseded`: after a database restore, the parcel turned out to have a later version or another label.",
 		"This response is final, and every retry returns it again. Correct the order, using `carrier_message` if there is one, " +
 			"and send it as the next `label_version` with a new idempotency key. " +
-			"After `cancelled`, order again only if a person decides that the parcel should ship. For `superseded`, repeat the parcel's latest order to get its label.",
+			"After `cancelled`, order again only if a person decides that the parcel should ship. For `superseded`, list the order's labels, and take the one without `do_not_ship`.",
 	},
 	PreconditionRequired: {
 		"Changing a label needs an `If-Match` header that names a revision, so that two clients cannot overwrite each other's changes.",

@@ -2,11 +2,13 @@ package httpapi
 
 import (
 	"encoding/json/jsontext"
+	"errors"
 	"net/http"
 	"strconv"
 	"sync"
 	"time"
 
+	"waybill/internal/contract/problem"
 	"waybill/internal/order"
 	"waybill/internal/transport/apicore"
 )
@@ -60,16 +62,31 @@ func (a *api) submitBatch(w http.ResponseWriter, r *request) error {
 		waiting.Go(func() { results[i] = a.batchResult(*r, item, started) })
 	}
 	waiting.Wait()
-	var retryAfter int
 	for _, result := range results {
-		if retryAfter = max(retryAfter, result.RetryAfter); result.waited != "" {
+		if result.waited != "" {
 			w.Header().Set("Preference-Applied", result.waited)
 		}
 	}
-	if retryAfter > 0 { // The batch is final once all its orders are.
-		w.Header().Set("Retry-After", strconv.Itoa(retryAfter))
+	if seconds := batchRetryAfter(items, results); seconds > 0 {
+		w.Header().Set("Retry-After", strconv.Itoa(seconds))
 	}
 	return writeJSON(w, http.StatusOK, batchResponse{results})
+}
+
+// batchRetryAfter returns the seconds until a batch should be repeated, or 0 if it is final. A version conflict is out of date if the
+// previous version was in the same batch, and has finished during the wait. The repeat has no unfinished order, so it is final.
+func batchRetryAfter(items []*order.Item, results []batchResult) (seconds int) {
+	var conflict, unfinished bool
+	for i, item := range items {
+		refused, _ := errors.AsType[*problem.Error](item.Err)
+		conflict = conflict || refused != nil && refused.Document.Code == problem.LabelVersionConflict
+		unfinished = unfinished || item.Result.Unfinished()
+		seconds = max(seconds, results[i].RetryAfter)
+	}
+	if conflict && unfinished {
+		return max(seconds, int(retryInProgress.Seconds()))
+	}
+	return seconds
 }
 
 // batchResult waits for one order if the caller asked to, then renders, counts and logs its response.

@@ -10,6 +10,8 @@ import (
 	"github.com/tidwall/gjson"
 
 	"waybill/internal/contract/problem"
+	"waybill/internal/order"
+	"waybill/outbox"
 )
 
 // temporaryCodes are the errors that the same request can outlast. It is written out, so that it does not follow the server's table.
@@ -47,6 +49,17 @@ func unfinished(operation string, status int, body gjson.Result) bool {
 func requireRetryRule(t *testing.T, operation string, got answer, about string) {
 	t.Helper()
 	require.Equal(t, unfinished(operation, got.status, gjson.Parse(got.body)), got.header.Get("Retry-After") != "", "Retry-After: %s", about)
+}
+
+func TestABatchIsRepeatedIfAVersionHasFinishedSinceItsConflict(t *testing.T) {
+	t.Parallel()
+	conflict, invalid := &order.Item{Err: problem.Refuse(problem.LabelVersionConflict, "")}, &order.Item{Err: problem.Refuse(problem.InvalidRequest, "")}
+	boughtMeanwhile := &order.Item{Result: order.Result{Answer: outbox.Answer{Kind: outbox.Accepted}}}
+	replayed := &order.Item{Result: order.Result{Answer: outbox.Answer{Kind: outbox.Final}}}
+	results := make([]batchResult, 2)
+	require.Positive(t, batchRetryAfter([]*order.Item{boughtMeanwhile, conflict}, results))
+	require.Zero(t, batchRetryAfter([]*order.Item{replayed, conflict}, results))
+	require.Zero(t, batchRetryAfter([]*order.Item{boughtMeanwhile, invalid}, results))
 }
 
 func TestEveryCodeOfTheContractSaysWhetherToRepeat(t *testing.T) {
