@@ -36,8 +36,10 @@ END`
 // cautionsSQL lists what a packer must know about the other versions of a label l, besides its need of a confirmation.
 var cautionsSQL = `(
 	SELECT array_remove(ARRAY[
-		CASE WHEN bool_or(NOT v.later AND (SELECT printed_at IS NOT NULL AND pulled_at IS NULL FROM label_prints WHERE label_id = v.label_id))
-			THEN 'earlier_printed' END,
+		CASE WHEN bool_or(NOT v.later AND (SELECT ` + onABox + ` FROM labels AS l WHERE l.label_id = v.label_id)) THEN 'earlier_printed' END,
+		CASE WHEN bool_or(NOT v.later AND (
+			SELECT ` + leftAfterReplacement + ` FROM labels AS l JOIN label_tracking AS lt USING (label_id) WHERE l.label_id = v.label_id
+		)) THEN 'earlier_left' END,
 		CASE WHEN bool_or(v.later AND v.state = 'failed') THEN 'later_failed' END,
 		CASE WHEN bool_or(v.later AND v.state = 'cancelled') THEN 'later_cancelled' END
 	], NULL) FROM ` + shippable.Versions("l") + `)`

@@ -19,6 +19,9 @@ var (
 // firstScan is when Waybill learned that the parcel of a label l had left, or NULL.
 const firstScan = `(SELECT scan_recorded_at FROM label_tracking WHERE label_id = l.label_id)`
 
+// leftAfterReplacement is true if the carrier first scanned a label l, with its tracking lt, after a later version had replaced it.
+const leftAfterReplacement = `lt.state = 'scanned' AND coalesce(lt.scanned_at, lt.scan_recorded_at) > l.replaced_at`
+
 // leftSQL is the condition that the parcel of a label l has left although it is stopped or on hold. It needs no print in the console,
 // because callers print too.
 //
@@ -31,7 +34,7 @@ var leftSQL = `EXISTS (
 			lt.scan_recorded_at > least(
 				(SELECT min(recorded_at) FILTER (WHERE outcome = 'cancel_requested') FROM carrier_calls WHERE intent_id = l.intent_id),
 				CASE WHEN l.void_state <> 'refused' THEN nullif(l.void_requested_at, l.replaced_at) END)
-			OR coalesce(lt.scanned_at, lt.scan_recorded_at) > l.replaced_at
+			OR ` + leftAfterReplacement + `
 		) AND ` + shippable.Stopped("l") + `
 	) OFFSET 0)`
 

@@ -35,10 +35,11 @@ var warningReasons = map[string]string{
 var cautions = map[string]string{
 	"earlier_held":    "An earlier version was put on hold, but this label is not on hold. Check that the parcel may leave.",
 	"earlier_printed": "An earlier version was printed. Find the box, and remove the earlier label.",
+	"earlier_left":    "The parcel has already left with an earlier label. Unless the goods should be sent again, void this label.",
 	"later_failed":    "An attempt to replace this label failed. Check that the label is still correct.",
 	"later_cancelled": "A later version was cancelled. Check that this label is correct, and that its parcel should still ship.",
 	"later_voided":    "A later label was voided, so this one is current again. Check that it is correct, and that its parcel should still ship.",
-	"void_refused":    "The carrier refused to void this label, so it is still valid. Check that its parcel should still ship.",
+	"void_refused":    "The carrier refused to void this label. Check the carrier's reason, and that the parcel should still ship.",
 	"hold_released":   "An operator put this label on hold, and the application released it. Check that the parcel may leave.",
 	"being_replaced":  "A later version is being bought. You can print this label, but its parcel should wait for the new one.",
 	"cancelled":       "This parcel is cancelled and must not leave, although its label is not voided.",
@@ -75,9 +76,12 @@ func departure(p records.Parcel, obstacles []string) verdict {
 	if p.Status == string(shippable.Voided) {
 		obstacles = append(obstacles, "The carrier may bill, return or dispose of the parcel.")
 	}
+	if p.Left && !p.Acknowledged {
+		obstacles = append(obstacles, "Ask the carrier to intercept it if it must not arrive.")
+	}
 	switch {
 	case p.Left:
-		return verdict{"bad", "This parcel has left, although it was stopped.", append(obstacles, "Ask the carrier to intercept it if it must not arrive.")}
+		return verdict{"bad", "This parcel has left, although it was stopped.", obstacles}
 	case len(obstacles) > 0:
 		return verdict{"warn", "This parcel had already left.", obstacles}
 	}

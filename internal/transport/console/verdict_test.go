@@ -114,5 +114,24 @@ func TestAStoppedParcelThatLeavesNeedsAttentionUntilItIsAcknowledged(t *testing.
 	v.does("/labels/acknowledge", "item", id)
 	require.NotContains(t, v.sees("/").text(), "scanned by the carrier")
 	require.NotContains(t, v.sees("/orders/"+id, "Departure acknowledged", "although it was stopped").text(), "Acknowledge departure")
+	require.Regexp(t, `(?s)Departure acknowledged</strong>.*</time> · \S+/key:`, v.get("/orders/"+id).body)
 	v.sees("/audit", "Acknowledged that a stopped parcel has left")
+}
+
+func TestAReplacementWarnsIfItsParcelHasLeftWithTheEarlierLabel(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Operator)
+	const printed = `INSERT INTO label_prints (label_id, printed_at, printed_by) SELECT label_id, now(), 'desk' FROM labels WHERE intent_id = $1`
+	left, unused := v.orderIn("bought", "1"), v.orderIn("bought", "2")
+	v.exec(printed, left)
+	v.follow(left, unused)
+	require.Contains(t, v.verdict(unused), "Find the box")
+	v.exec(scan, left)
+	require.Equal(t, "warn: Check this parcel before it ships. "+cautions["earlier_left"], v.verdict(unused))
+
+	lost, reshipped := v.orderIn("bought", "3"), v.orderIn("bought", "4")
+	v.exec(printed, lost)
+	v.exec(scan, lost)
+	v.follow(lost, reshipped)
+	require.Equal(t, "good: This parcel may ship.", v.verdict(reshipped))
 }

@@ -138,7 +138,7 @@ var withdrawals = map[string]string{
 // changeTitles names the kinds of records.Change that are steps of their own.
 var changeTitles = map[string]string{
 	"replace": "Replaced by a later version", "void": "Void requested", "hold": "Put on hold", "release": "Hold released",
-	"print": "Label printed", "pull": "Box pulled", "acknowledge": "Departure acknowledged", "manifest": "Added to a manifest",
+	"print": "Label printed", "pull": "Box pulled", "departure": "Departure acknowledged", "manifest": "Added to a manifest",
 }
 
 // fieldNames renames the parts of a JSON pointer, and separates them with spaces.
