@@ -41,6 +41,7 @@ func TestNoStepReadsTheBacklog(t *testing.T) {
 			t.Parallel()
 			b := setupPlans(t)
 			prepare(b)
+			b.cachesWereReset()
 			for range 3 { // Postgres may plan the first five executions of a statement separately.
 				b.everyStep()
 			}
@@ -85,18 +86,22 @@ func setupPlans(t *testing.T) *planBundle {
 	return b
 }
 
-// plansOfEveryStep repeats the steps if the session's catalog caches were reset meanwhile, which much DDL in another test's
-// database can cause. The statements then read the catalogs again, and those buffers are counted as theirs.
+// cachesWereReset reports whether the session's catalog caches were reset since its last call, which much DDL in another test's
+// database can cause. Statements then read the catalogs again, and those buffers are counted as theirs.
+func (b *planBundle) cachesWereReset() bool {
+	b.t.Helper()
+	b.plans()
+	testdb.Exec(b.t, b.explained, `SELECT to_regclass('pg_seclabel')`) // No step uses that table.
+	return len(b.plans()) > 0
+}
+
+// plansOfEveryStep repeats the steps if the caches were reset while they ran, or since the steps that filled the caches.
 func (b *planBundle) plansOfEveryStep() []testdb.Plan {
 	b.t.Helper()
-	cachesWereReset := func() bool {
-		testdb.Exec(b.t, b.explained, `SELECT to_regclass('pg_seclabel')`) // No step uses that table.
-		return len(b.plans()) > 0
-	}
 	for range 5 {
-		cachesWereReset()
+		b.plans()
 		b.everyStep()
-		if plans := b.plans(); !cachesWereReset() {
+		if plans := b.plans(); !b.cachesWereReset() {
 			return plans
 		}
 		b.everyStep() // It fills the caches again.
