@@ -55,7 +55,8 @@ var markDepartures = `
 	SELECT label_id, 'order_views' FROM (
 		(SELECT label_id FROM labels WHERE voided_at > ` + recentStart + ` ORDER BY voided_at DESC LIMIT $1)
 		UNION (SELECT label_id FROM labels WHERE ` + recentlyReplaced + ` ORDER BY replaced_at DESC LIMIT $1)
-		UNION (SELECT label_id FROM labels WHERE ` + voiding + ` OR ` + voidRefused + ` LIMIT $1)
+		UNION (SELECT label_id FROM labels WHERE ` + voiding + ` LIMIT $1)
+		UNION (SELECT label_id FROM labels WHERE ` + voidRefused + ` LIMIT $1)
 		UNION (SELECT label_id FROM labels WHERE held AND voided_at IS NULL ORDER BY intent_id DESC LIMIT $1)
 	) AS l
 	WHERE ` + firstScan + ` > now() - ` + days(pullDays)

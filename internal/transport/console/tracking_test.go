@@ -34,7 +34,7 @@ func TestTrackingHistory(t *testing.T) {
 	require.NotContains(t, page.body, "<b>Accepted")
 	v.sees("/orders/"+stalled, "The carrier has scanned this parcel. If the label is voided")
 	v.exec(`UPDATE labels SET void_state = 'voided', voided_at = now() WHERE intent_id = $1`, failed)
-	v.sees("/orders/"+failed, "The label is voided, but the carrier has scanned its parcel")
+	v.sees("/orders/"+failed, "This parcel had already left. The label is voided. The carrier may bill, return or dispose of the parcel.")
 	require.NotRegexp(t, "RENO|Accepted&lt;", f.signIn(caller.FinanceRead).sees("/orders/"+stalled, "Tracking In transit").body)
 }
 
