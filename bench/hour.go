@@ -40,9 +40,10 @@ var chores = []chore{
 }
 
 const (
-	// These two periods replace defaults of 24 and 12 hours, which one hour would never reach.
+	// These two periods replace defaults of 24 and 12 hours, which one hour would never reach. The keys outlast the night, which
+	// reads them. Tracking starts at once, so that it runs in both of the compared windows.
 	keyMinutes        = 35
-	firstCheckMinutes = 10
+	firstCheckMinutes = 1
 
 	// comparedMinutes is the length of the first and the last window.
 	comparedMinutes = 10
@@ -62,7 +63,7 @@ func (r *run) hourLease() time.Duration { return sized(r, 30*time.Second, 3*time
 // busiestHour runs fulfilment, the warehouse, a backup and finance together at the average load.
 func (r *run) busiestHour() error {
 	r.workload.account += fmt.Sprintf(", lease: %s, timeout: %s, tracking: {daily_requests: %d, first_check_after: %s}",
-		r.hourLease(), r.hourLease()*2/3, checksPerDay, r.minutes(firstCheckMinutes))
+		r.hourLease(), r.hourLease()*2/3, checksPerDay, max(r.minutes(firstCheckMinutes), 5*time.Second))
 	return r.on(r.report.part, nil, func(s *stack) error {
 		port, err := daemon.FreePort(r.ctx) // Prometheus finds the second worker where it found the first.
 		if err != nil {
@@ -127,10 +128,15 @@ func (h *hour) play() error {
 		last, err = m.profileUntil(max(r.minutes(60), m.samples.last().age+r.minutes(comparedMinutes)), "last-", next)
 	}
 	ended := time.Now()
-	if err = errors.Join(err, wait()); len(last) == 0 {
+	piles, pilesErr := h.piles()
+	if err = errors.Join(err, pilesErr, wait()); len(last) == 0 {
 		return err
 	}
 	r.report.addHourWindows(first, m.samples, last, r.settings.HourRate)
+	for _, p := range piles {
+		p.What = "at the end: " + p.What
+		r.report.add(p)
+	}
 	return errors.Join(err, h.judgeWAL(before, m.samples), h.judgeMemory(ended))
 }
 

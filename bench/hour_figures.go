@@ -60,13 +60,15 @@ func (h *hour) judgeAcceptance() {
 	)
 }
 
-// piles returns the work that waits for the background tasks, and the sizes of the tables that should level off.
+// piles returns the work that waits for the background tasks, and the sizes of the tables that should level off. A task keeps
+// up if it is less than a minute behind. The search indexer rests until it is a few minutes behind, so its limit is higher.
 func (h *hour) piles() ([]figure, error) {
+	perMinute := 60 * h.run.settings.HourRate
 	piles := []figure{
-		{What: "stale marks"},
-		{What: "expired keys"},
-		{What: "overdue checks"},
-		{What: "search index lag", Unit: "s"},
+		{What: "stale marks", Below: perMinute},
+		{What: "expired keys", Below: perMinute},
+		{What: "overdue checks", Below: perMinute},
+		{What: "search index lag", Unit: "s", Below: 600},
 		{What: "river_job", Unit: "MB"},
 		{What: "stale_marks", Unit: "MB"},
 		{What: "idempotency_keys", Unit: "MB"},

@@ -54,7 +54,7 @@ var parts = []part{
 	{"easypost/peak", (*run).peak, easypost, 7},
 	{"snapshot/usps", (*run).snapshot, backup, 7},
 	{"snapshot/limited", (*run).snapshotLimited, backup, 6},
-	{"hour", (*run).busiestHour, backup, 18},
+	{"hour", (*run).busiestHour, backup, 22},
 	{"history/archive", (*run).archive, usps, 5},
 	{"history/growth", (*run).history, usps, 1},
 	{"capacity", (*run).capacity, realistic, 3},
