@@ -76,7 +76,7 @@ func (o *Outbox) NewTracker(accounts map[string]Account) (*Tracker, error) {
 	if err != nil {
 		return nil, err
 	}
-	return tracking.NewTracker(o.txn, o.river, tracked, o.Yielding, o.purchases.LabelJobs("tracker", "work_id", accounts)), nil
+	return tracking.NewTracker(o.txn, o.river, tracked, o.dispatcher.Contended, o.purchases.LabelJobs("tracker", "work_id", accounts)), nil
 }
 
 // trackedAccounts returns the accounts that have Tracking and support it, and an error for those that do not support it.

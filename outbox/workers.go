@@ -69,7 +69,7 @@ type (
 func (o *Outbox) NewVoider(accounts map[string]Account) *Voider {
 	cfg := o.purchases.LabelJobs("voider", "label_id", accounts)
 	tracked, _ := trackedAccounts(accounts) // An account that cannot track sends no automatic void.
-	return void.NewVoider(o.txn, o.river, tracking.Guard(tracking.NewTracker(o.txn, o.river, tracked, o.Yielding, cfg)), cfg)
+	return void.NewVoider(o.txn, o.river, tracking.Guard(tracking.NewTracker(o.txn, o.river, tracked, o.dispatcher.Contended, cfg)), cfg)
 }
 
 // NewFetcher returns a Fetcher for the named accounts. Jobs of other accounts wait.

@@ -222,3 +222,10 @@ func (d *Dispatcher) Yielding() bool {
 	defer d.intake.mu.Unlock()
 	return d.intake.yield.Signalled(d.cfg.Now())
 }
+
+// Contended reports whether work that is less urgent than a purchase should wait. See [policy.Yield.Contended].
+func (d *Dispatcher) Contended() bool {
+	d.intake.mu.Lock()
+	defer d.intake.mu.Unlock()
+	return d.intake.yield.Contended(d.cfg.Now())
+}

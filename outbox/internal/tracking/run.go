@@ -98,10 +98,10 @@ func (r *run) permit(ctx context.Context) (grant, error) {
 	return grant{permit, ctx}, err
 }
 
-// room returns how many requests may start. While accepting is slow, tracking sends one at a time.
+// room returns how many requests may start. While more urgent work needs the machine, tracking sends one at a time.
 func (r *run) room() int {
 	if r.yielding() {
-		return 1 - r.inFlight
+		r.window.restart()
 	}
 	return r.window.requests() - r.inFlight
 }

@@ -42,7 +42,7 @@ type Tracker struct {
 	checks   *position.Tracker[checkLane]
 }
 
-// NewTracker returns a Tracker for the accounts, which are keyed by id. yielding reports whether accepting is slow.
+// NewTracker returns a Tracker for the accounts, which are keyed by id. yielding reports whether more urgent work needs the machine.
 func NewTracker(runner txn.Runner, client *river.Client[pgx.Tx], accounts map[string]Account, yielding func() bool, cfg labeljob.Config) *Tracker {
 	windows := map[string]*window{}
 	for id, a := range accounts {

@@ -52,3 +52,10 @@ func (w *window) shrink(refused bool) {
 		w.threshold = w.size
 	}
 }
+
+// restart allows one request, and from there one more per round trip. Resuming with a full window would itself slow accepting down.
+func (w *window) restart() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.size, w.threshold = 1, 1
+}

@@ -33,3 +33,17 @@ func TestOneRequestAtATimeWhileAcceptingIsSlow(t *testing.T) {
 		require.Equal(t, room, r.room())
 	}
 }
+
+func TestTrackingResumesGraduallyAfterYielding(t *testing.T) {
+	t.Parallel()
+	yielding := true
+	r := run{Tracker: &Tracker{yielding: func() bool { return yielding }}, window: &window{size: 28, limit: 28, threshold: 28}}
+	require.Equal(t, 1, r.room())
+	yielding = false
+	for range 10 { // Each is a round trip.
+		for range r.room() {
+			r.window.grow()
+		}
+	}
+	require.InDelta(t, 10, r.room(), 1)
+}

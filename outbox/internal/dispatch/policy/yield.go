@@ -39,6 +39,9 @@ const (
 	// signalLife is the time after which a signal no longer counts.
 	signalLife = 10 * time.Second
 
+	// contendedFor is how long a signal, or an allowance that has run out, shows that the machine has nothing to spare.
+	contendedFor = time.Second
+
 	// staleReading is the age from which the previous reading no longer shows that a signal is recent.
 	staleReading = time.Second
 
@@ -79,6 +82,9 @@ type Yield struct {
 	tokens, started float64
 	updatedAt       time.Time
 
+	// exhaustedAt is when purchases last used up the allowance.
+	exhaustedAt time.Time
+
 	// These parts of tokens are reserved for the next fetch and the next release.
 	savedForFetches, savedForReleases float64
 
@@ -111,6 +117,12 @@ func (y *Yield) Signalled(now time.Time) bool {
 	return quiet >= 0 && quiet < signalLife
 }
 
+// Contended reports whether accepting is slow now, or purchases are still held back because it was. Work that is less urgent than
+// a purchase should then wait. A load that fits within the allowance again ends this long before the signal expires.
+func (y *Yield) Contended(now time.Time) bool {
+	return y.Signalled(now) && min(now.Sub(y.signalledAt), now.Sub(y.exhaustedAt)) < contendedFor
+}
+
 // Room returns how many new bulk purchases may be fetched now. It is 0 until a whole group may start.
 func (y *Yield) Room(now time.Time) int {
 	group := groupOf(y.advance(now))
@@ -139,22 +151,25 @@ func (y *Yield) Refund() { y.refunded++ }
 
 // Start records that n new bulk purchases have been fetched.
 func (y *Yield) Start(n int, now time.Time) {
-	y.advance(now)
-	y.spend(float64(n), &y.savedForFetches, y.savedForReleases)
+	group := groupOf(y.advance(now))
+	y.spend(float64(n), &y.savedForFetches, y.savedForReleases, group)
 }
 
 // Release is [Yield.Start] for parked purchases.
 func (y *Yield) Release(n int, now time.Time) {
-	y.advance(now)
+	group := groupOf(y.advance(now))
 	again := min(n, int(y.refunded))
 	y.refunded -= float64(again)
-	y.spend(float64(n-again), &y.savedForReleases, y.savedForFetches)
+	y.spend(float64(n-again), &y.savedForReleases, y.savedForFetches, group)
 }
 
 // spend leaves what is saved for the other side even if n exceeds the room, as it may beside urgent work.
-func (y *Yield) spend(n float64, own *float64, other float64) {
+func (y *Yield) spend(n float64, own *float64, other, group float64) {
 	y.started += n / y.roundTrip()
 	y.tokens, *own = max(other, y.tokens-n), max(0, *own-n)
+	if n > 0 && y.tokens-other < group {
+		y.exhaustedAt = y.updatedAt
+	}
 }
 
 // Finish records how long a purchase took.

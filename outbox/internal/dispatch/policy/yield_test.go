@@ -157,3 +157,31 @@ func TestTheMinimumHoldsIfEveryOrderIsParkedFirst(t *testing.T) {
 	_, released = run(1, true)
 	require.Less(t, released, 2*minimumRate, "nor is it released all at once")
 }
+
+func TestContentionEndsOncePurchasesHaveCaughtUp(t *testing.T) {
+	t.Parallel()
+	const step = 50 * time.Millisecond
+	// contended returns the time for which less urgent work waits after one signal.
+	contended := func(waiting int) (total time.Duration) {
+		b := newBacklog(300 * time.Millisecond)
+		for n := range int(20 * time.Second / step) {
+			if b.now = b.now.Add(step); n == int(10*time.Second/step) {
+				b.pressure.Signals++
+			}
+			waiting, b.pressure.Jobs = waiting+20, b.pressure.Jobs+20 // 400 orders a second
+			b.Observe(b.pressure, b.now)
+			started := min(b.Room(b.now), waiting)
+			b.Start(started, b.now)
+			for range started {
+				b.Finish(b.latency)
+			}
+			if waiting -= started; b.Contended(b.now) {
+				total += step
+			}
+		}
+		return total
+	}
+	require.GreaterOrEqual(t, contended(0), time.Second)
+	require.Less(t, contended(0), 4*time.Second, "at the average load")
+	require.Equal(t, 10*time.Second, contended(1e9), "behind a backlog")
+}
