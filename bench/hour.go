@@ -83,14 +83,12 @@ func (r *run) busiestHour() error {
 			return err
 		}
 		defer h.traffic.stopSending()
-		if err := h.play(); err != nil {
-			return err
-		}
+		played := h.play() // A chore that has failed must not waste the rest of the hour.
 		if err := s.checkTraffic(h.traffic, nil); err != nil {
-			return err
+			return errors.Join(played, err)
 		}
 		h.judgeAcceptance()
-		if err := errors.Join(h.judgeHousekeeping(), h.judgeAlerts()); err != nil || r.settings.Short {
+		if err := errors.Join(played, h.judgeHousekeeping(), h.judgeAlerts()); err != nil || r.settings.Short {
 			return err // Empty pages would outweigh so few labels.
 		}
 		return s.weigh()

@@ -47,7 +47,10 @@ func (h *hour) printConsoleWave() ([]figure, error) {
 	if last == nil {
 		return nil, fmt.Errorf("no wave was created: %w", err)
 	}
-	pdf, err := b.load(ctx, http.MethodPost, "/waves/1", url.Values{"csrf": {b.csrf}, "nonce": {"print"}, "first": {"1"}, "last": {string(last[1])}})
+	pdf, err := b.load(ctx, http.MethodPost, "/waves/1", url.Values{
+		"csrf": {b.csrf}, "nonce": {"print"}, "first": {"1"}, "last": {string(last[1])},
+		"reprint": {"1"}, // The stand-in reports a scan at the first check, which may come while the wave prints.
+	})
 	return append(figures, took("wave: created and downloaded", began), figure{
 		What: "wave: labels", Value: float64(bytes.Count(pdf, []byte("/Subtype/Image"))), AtLeast: sized[float64](h.run, .9*waveLabels, 1), Count: true,
 	}), err
