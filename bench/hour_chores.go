@@ -2,15 +2,19 @@ package main
 
 import (
 	"bytes"
+	"context"
 	"encoding/json/v2"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
 	"os/exec"
 	"regexp"
+	"strconv"
 	"strings"
 	"time"
 
+	"waybill/internal/platform/loop"
 	"waybill/test/rig"
 )
 
@@ -20,7 +24,10 @@ func took(what string, began time.Time) figure {
 
 func (h *hour) replaceWorkerOnce() ([]figure, error) { return h.replaceWorker(h.run.hourLease()) }
 
-var lastOfWave = regexp.MustCompile(`name="last"[^>]* value="(\d+)"`)
+// wavePage captures a wave's number and its size.
+var wavePage = regexp.MustCompile(`(?s)<h1>Wave (\d+)</h1>.*name="last" value="(\d+)"`)
+
+const waveTries = 10
 
 // printConsoleWave prints a wave as a supervisor does, who looks at the overview first and at End of day afterwards.
 func (h *hour) printConsoleWave() ([]figure, error) {
@@ -41,19 +48,34 @@ func (h *hour) printConsoleWave() ([]figure, error) {
 		}
 		figures = append(figures, took("console page "+page, began))
 	}
-	began := time.Now()
-	page, err := b.load(ctx, http.MethodPost, "/waves", url.Values{"csrf": {b.csrf}, "nonce": {"take"}, "format": {"pdf"}, "dpi": {"0"}})
-	last := lastOfWave.FindSubmatch(page)
-	if last == nil {
-		return nil, fmt.Errorf("no wave was created: %w", err)
+	// A wave refuses parcels that have left, and the stand-in scans each at its first check. Checks that were in flight may
+	// still spoil the first tries.
+	if err := h.askCarrier("/pause-scans", new(any)); err != nil {
+		return nil, err
 	}
-	pdf, err := b.load(ctx, http.MethodPost, "/waves/1", url.Values{
-		"csrf": {b.csrf}, "nonce": {"print"}, "first": {"1"}, "last": {string(last[1])},
-		"reprint": {"1"}, // The stand-in reports a scan at the first check, which may come while the wave prints.
-	})
-	return append(figures, took("wave: created and downloaded", began), figure{
-		What: "wave: labels", Value: float64(bytes.Count(pdf, []byte("/Subtype/Image"))), AtLeast: sized[float64](h.run, .9*waveLabels, 1), Count: true,
-	}), err
+	for try := range waveTries {
+		began := time.Now()
+		var labels int
+		if labels, err = b.printNextWave(ctx, try); err == nil {
+			figures = append(figures, took("wave: created and downloaded", began),
+				figure{What: "wave: labels", Value: float64(labels), AtLeast: sized[float64](h.run, waveLabels, 1), Count: true})
+			break
+		}
+		err = errors.Join(err, loop.Sleep(ctx, time.Second))
+	}
+	return figures, errors.Join(err, h.askCarrier("/resume-scans", new(any)))
+}
+
+// printNextWave creates a wave, downloads it, and returns the number of its labels.
+func (b browser) printNextWave(ctx context.Context, try int) (labels int, err error) {
+	nonce := strconv.Itoa(try)
+	page, err := b.load(ctx, http.MethodPost, "/waves", url.Values{"csrf": {b.csrf}, "nonce": {nonce}, "format": {"pdf"}, "dpi": {"0"}})
+	wave := wavePage.FindSubmatch(page)
+	if wave == nil {
+		return 0, errors.Join(err, errors.New("no wave was created"))
+	}
+	pdf, err := b.load(ctx, http.MethodPost, "/waves/"+string(wave[1]), url.Values{"csrf": {b.csrf}, "nonce": {nonce}, "first": {"1"}, "last": {string(wave[2])}})
+	return bytes.Count(pdf, []byte("/Subtype/Image")), err
 }
 
 // closeManifest creates a manifest of the oldest ship date, and repeats the request until the carrier has made its form.

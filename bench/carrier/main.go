@@ -14,6 +14,7 @@ import (
 	"os"
 	"os/signal"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -46,6 +47,9 @@ type carrier struct {
 	url             string
 	caller          *caller
 	journal         *journal
+
+	// scansPaused makes tracking show that every parcel is still in the warehouse.
+	scansPaused atomic.Bool
 }
 
 func (c *carrier) serve(certificate string) error {
@@ -85,6 +89,9 @@ func (c *carrier) control(ctx *fasthttp.RequestCtx) {
 		c.journal.reportSales(ctx)
 	case "/parcels":
 		c.journal.reportParcels(ctx)
+	case "/pause-scans", "/resume-scans":
+		c.scansPaused.Store(string(ctx.Path()) == "/pause-scans")
+		ctx.SetBodyString("null")
 	case "/requests":
 		c.journal.reportRequests(ctx)
 	default:
@@ -131,7 +138,7 @@ func (c *carrier) handle(ctx *fasthttp.RequestCtx) {
 	case path == "/tracking/v3r2/tracking":
 		c.caller.countTrackingRequest()
 		time.Sleep(c.trackLatency)
-		trackUSPS(ctx)
+		c.trackUSPS(ctx)
 	case strings.HasSuffix(path, "/tracking"): // ShipEngine
 		time.Sleep(c.trackLatency)
 		fmt.Fprintf(ctx, `{"tracking_number":%q,"status_code":"IT","events":[{"occurred_at":%q,"status_code":"IT","description":"Arrived"}]}`,

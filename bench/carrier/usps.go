@@ -58,8 +58,8 @@ func (c *carrier) manifestUSPS(ctx *fasthttp.RequestCtx) {
 }
 
 // trackUSPS returns eight events for every parcel, newest first: one every six hours from the start of its mailing date.
-// The benchmark has stored the first seven, with the same times and codes.
-func trackUSPS(ctx *fasthttp.RequestCtx) {
+// The benchmark has stored the first seven, with the same times and codes. While scans are paused, it returns only the label's creation.
+func (c *carrier) trackUSPS(ctx *fasthttp.RequestCtx) {
 	var parcels []struct {
 		Number      string `json:"trackingNumber"`
 		MailingDate string `json:"mailingDate"`
@@ -68,11 +68,14 @@ func trackUSPS(ctx *fasthttp.RequestCtx) {
 		ctx.Error(`{}`, fasthttp.StatusBadRequest)
 		return
 	}
-	separator := "["
+	separator, newest := "[", 7
+	if c.scansPaused.Load() {
+		newest = 0
+	}
 	for _, p := range parcels {
 		mailed, _ := time.Parse(time.DateOnly, p.MailingDate) // Without a date the events do not match, and the benchmark fails.
 		fmt.Fprintf(ctx, `%s{"trackingNumber":%q,"statusCategory":"In Transit","trackingEvents":[`, separator, p.Number)
-		for n := 7; n >= 0; n-- {
+		for n := newest; n >= 0; n-- {
 			code, text, end := "10", "Arrived at USPS Regional Facility", ","
 			if n == 0 {
 				code, text, end = "GX", "Shipping Label Created, USPS Awaiting Item", "]}"
