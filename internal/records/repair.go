@@ -12,24 +12,29 @@ import (
 // RepairViews returns a periodic task for [StoredViews].
 //
 // Covers for release 0.6.0 and 0.7.0 during a direct upgrade. They refresh that table without knowing some of its views, and leave
-// it incomplete. The task marks the parcels of those views when it starts, and then only if one of those releases has been running
-// since its last call.
+// it incomplete. The task marks the parcels of those views when it starts, and then only if a release that lacks the view has been
+// running since the task's last call.
 func RepairViews(db *pgxpool.Pool) func(context.Context) error {
-	due := true
+	stopsDue, departuresDue := true, true
 	return func(ctx context.Context) error {
-		var running bool
-		err := db.QueryRow(ctx, `
-			SELECT EXISTS (SELECT FROM live_processes WHERE release IN ('0.6.0', '0.7.0')) OR EXISTS (SELECT FROM earlier_release_accounts)`).Scan(&running)
-		if due = due || running; err != nil || !due {
+		var runs060, runs070 bool
+		if err := db.QueryRow(ctx, `
+			SELECT EXISTS (SELECT FROM live_processes WHERE release = '0.6.0') OR EXISTS (SELECT FROM earlier_release_accounts),
+				EXISTS (SELECT FROM live_processes WHERE release = '0.7.0')`).Scan(&runs060, &runs070); err != nil {
 			return err
 		}
-		if _, err := db.Exec(ctx, markStops, shippable.ParcelStopped); err != nil {
-			return fmt.Errorf("marking stopped parcels: %w", err)
+		stopsDue, departuresDue = stopsDue || runs060, departuresDue || runs060 || runs070
+		if stopsDue {
+			if _, err := db.Exec(ctx, markStops, shippable.ParcelStopped); err != nil {
+				return fmt.Errorf("marking stopped parcels: %w", err)
+			}
 		}
-		if _, err := db.Exec(ctx, markDepartures, maxRepairedStops); err != nil {
-			return fmt.Errorf("marking stopped parcels that have left: %w", err)
+		if departuresDue {
+			if _, err := db.Exec(ctx, markDepartures, maxRepairedStops); err != nil {
+				return fmt.Errorf("marking stopped parcels that have left: %w", err)
+			}
 		}
-		due = running
+		stopsDue, departuresDue = runs060, runs060 || runs070
 		return nil
 	}
 }

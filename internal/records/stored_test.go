@@ -24,6 +24,10 @@ func TestViewsAreRepairedWhileAnEarlierReleaseRuns(t *testing.T) {
 					VALUES (gen_random_uuid(), gen_random_uuid(), 'shop', 'k', sha256(''), 'r', 1, 1, 1, 'sim', 'R', '{}', 'purchased', now())
 					RETURNING *
 				) `+testdb.InsertLabels(`i`, testdb.Columns{"void_state": "'refused'"}))
+			// Release 0.7.0 knows a refused void, but not a parcel that has left.
+			const scan = `
+				INSERT INTO label_tracking (label_id, carrier, caller_id, ship_date, ships_at, rank, state, scan_recorded_at)
+				SELECT label_id, carrier, caller_id, now(), now(), 1, 'scanned', now() FROM labels`
 			repair := RepairViews(db)
 			repairs := func() bool {
 				testdb.Exec(t, db, `DELETE FROM stale_marks`)
@@ -36,6 +40,10 @@ func TestViewsAreRepairedWhileAnEarlierReleaseRuns(t *testing.T) {
 			testdb.Exec(t, db, `
 				INSERT INTO processes (process_id, program, version, release, host, accounts, defaults, document_store, webhook_networks, seen_at)
 				VALUES (gen_random_uuid(), $1, '', $3, '', '{"sim": {}}', '', '', $2::text::inet[], now() + interval '1 hour')`, program, networks, release)
+			if release == "0.7.0" {
+				require.False(t, repairs(), "while the parcel has not left")
+				testdb.Exec(t, db, scan)
+			}
 			require.True(t, repairs(), "while the process runs")
 			testdb.Exec(t, db, `UPDATE processes SET seen_at = now() - interval '1 hour'`)
 			require.True(t, repairs(), "once after it has stopped")
