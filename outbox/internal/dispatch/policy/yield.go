@@ -118,7 +118,7 @@ func (y *Yield) Signalled(now time.Time) bool {
 }
 
 // Contended reports whether accepting is slow now, or purchases are still held back because it was. Work that is less urgent than
-// a purchase should then wait. A load that fits within the allowance again ends this long before the signal expires.
+// a purchase should then wait. Contention ends before the signal expires if the load fits within the allowance again.
 func (y *Yield) Contended(now time.Time) bool {
 	return y.Signalled(now) && min(now.Sub(y.signalledAt), now.Sub(y.exhaustedAt)) < contendedFor
 }
