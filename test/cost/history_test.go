@@ -67,8 +67,11 @@ func (in *installation) addOrders() {
 	in.exec(`UPDATE label_changes AS c SET changed_at = p.at FROM past AS p WHERE p.label = c.label_id`)
 	in.exec(in.copies("carrier_calls", `kind = 'buy'`, `p.n % 5 = 0`, testdb.Columns{"intent_id": "p.intent", "recorded_at": "p.at"}))
 	in.exec(in.copies("idempotency_keys", `state = 'completed'`, `p.at > now() - interval '30 days'`, testdb.Columns{"idem_key": "'past:' || p.n"}))
+	// The copies must not be candidates in the search for one order, whichever row is their model.
+	const searched = `SELECT unnest(trigrams) FROM order_search JOIN label_intents USING (intent_id) WHERE order_id = ` + searchedOrder
 	in.exec(in.copies("order_search", `NOT stale`, `true`, testdb.Columns{
 		"intent_id": "p.intent", "created_at": "p.at", "carrier": "p.carrier", "shop": "p.shop",
+		"identifiers": "'past'", "trigrams": "ARRAY(SELECT unnest(m.trigrams) EXCEPT " + searched + ")",
 	}))
 	in.exec(`UPDATE order_search_progress SET verified_at = now() - interval '1 hour', indexed_at = greatest(indexed_at, now() - interval '1 hour')`)
 }

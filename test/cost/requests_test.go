@@ -26,11 +26,14 @@ type filter struct {
 	values []string
 }
 
+// searchedOrder is an order of the sample.
+const searchedOrder = "50001"
+
 // valuesOf returns common, rare and absent values for a parameter that does not list its own.
 func valuesOf(name, kind string) []string {
 	old, recent := time.Now().UTC().AddDate(0, 0, -200), time.Now().UTC().AddDate(0, 0, -40)
 	known := map[string][]string{
-		"carrier": {"usps", "fedex", "primary"}, "shop": {"main", "outlet"}, "order_id": {"50001"}, "q": {"50001", "nothing"},
+		"carrier": {"usps", "fedex", "primary"}, "shop": {"main", "outlet"}, "order_id": {searchedOrder}, "q": {searchedOrder, "nothing"},
 		"actor": {"sample", "nobody"}, "currency": {"USD", "EUR"}, "kind": {"billed_voided"}, "cursor": {}, "limit": {},
 		"boolean": {"true"}, "integer": {"1"}, "hidden": {}, "month": {},
 		"date":      {old.Format(time.DateOnly), recent.Format(time.DateOnly), time.Now().UTC().Format(time.DateOnly)},
