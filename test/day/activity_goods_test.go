@@ -45,7 +45,9 @@ func declaredGoods(a *activity) error {
 		o.Body.Failover.Alternatives = []record.Choice{{Carrier: courier, Service: "ground"}}
 		a.at(at, func() error { return a.place(o) })
 	}
+	// An order is refused only if none of its choices can take the goods.
 	byAir := a.cheapestParcel()
+	byAir.Body.Failover.Alternatives[0].Service = "express"
 	byAir.Body.Shipment["dangerous_goods"] = "limited_quantity"
 	return a.requireRefused(byAir)
 }
