@@ -27,6 +27,10 @@ var exceptions = []exception{
 		reason: "When a worker starts, it reads the newest 50,000 voids of the last 30 days, which is more than the larger history has.",
 	},
 	{sql: `^INSERT INTO label_tracking`, reason: "It writes a row for each label that the sweep has found."},
+	{
+		sql: `^UPDATE label_tracking AS lt SET histories`, tables: `ModifyTable|label_tracking_pkey`,
+		reason: "It writes a row for each label of a response, and a response need not arrive while the smaller history is measured.",
+	},
 	{sql: `^UPDATE label_tracking SET rank = \$3`, tables: `ModifyTable|_pkey`, reason: "It looks up the sweep's 1,000 labels, on however many pages they are."},
 	{sql: `FROM label_documents ORDER BY label_id DESC LIMIT 1000`, reason: "It samples 2,000 rows, on however many pages they are."},
 }

@@ -14,6 +14,7 @@ import (
 	"go.uber.org/zap"
 
 	"waybill/carrier"
+	"waybill/internal/platform/bykey"
 	"waybill/internal/platform/columns"
 	"waybill/outbox/internal/events"
 )
@@ -101,7 +102,8 @@ func (t *Tracker) record(ctx context.Context, a Account, checks []check, fresh [
 		}
 		var intents, unused []uuid.UUID
 		var types []string
-		batch, rest := &pgx.Batch{}, fresh
+		var outcomes []outcome
+		rest := fresh
 		for _, c := range checks {
 			before, exists := stored[c.id]
 			r := a.judge(c, before, rest[:c.to-c.from], now)
@@ -111,9 +113,7 @@ func (t *Tracker) record(ctx context.Context, a Account, checks []check, fresh [
 			if erased[c.intentID] {
 				r.histories.erase()
 			}
-			if err := queueResult(batch, c, r); err != nil {
-				return err
-			}
+			outcomes = append(outcomes, outcome{c, r})
 			for _, event := range r.events(before) {
 				if !c.discarded {
 					intents, types = append(intents, c.intentID), append(types, event)
@@ -123,7 +123,7 @@ func (t *Tracker) record(ctx context.Context, a Account, checks []check, fresh [
 				unused = append(unused, c.id)
 			}
 		}
-		if err := tx.SendBatch(ctx, batch).Close(); err != nil {
+		if err := storeResults(ctx, tx, outcomes); err != nil {
 			return err
 		}
 		if len(intents) > 0 {
@@ -174,31 +174,62 @@ func lockKnown(ctx context.Context, tx pgx.Tx, checks []check) (stored map[uuid.
 	return stored, erased, tx.SendBatch(ctx, batch).Close()
 }
 
-// queueResult stores a result. The times of the first scan never change, because reconciliation reads them once.
-func queueResult(batch *pgx.Batch, c check, r result) error {
-	encoded, err := json.Marshal(r.histories, jsontext.AllowInvalidUTF8(true))
-	if err != nil {
-		return fmt.Errorf("encoding the history of label %s: %w", c.id, err)
+// outcome is a check with its result.
+type outcome struct {
+	check  check
+	result result
+}
+
+// rank is the label's rank after the check.
+func (o *outcome) rank() int {
+	if o.result.scanned {
+		return rankInTransit
 	}
-	rank := c.rank()
-	if r.scanned {
-		rank = rankInTransit
+	return o.check.rank()
+}
+
+// storeResults writes all results in one statement, because preparing the table's constraints, indexes and triggers costs more than
+// a row does. The times of the first scan never change, because reconciliation reads them once.
+func storeResults(ctx context.Context, tx pgx.Tx, outcomes []outcome) error {
+	var invalid error
+	rows := columns.Unnest(outcomes,
+		columns.Of("label_id", "uuid", func(o *outcome) uuid.UUID { return o.check.id }),
+		columns.Of("intent_id", "uuid", func(o *outcome) uuid.UUID { return o.check.intentID }),
+		columns.Of("ordered_at", "timestamptz", func(o *outcome) time.Time { return o.check.orderedAt }),
+		columns.Of("bought_at", "timestamptz", func(o *outcome) time.Time { return o.check.boughtAt }),
+		columns.Of("pieces_checked", "smallint", func(o *outcome) int { return o.check.to }),
+		columns.Of("complete", "boolean", func(o *outcome) bool { return o.result.complete }),
+		columns.Of("state", "text", func(o *outcome) string { return string(o.result.scan.State) }),
+		columns.Of("scanned_at", "timestamptz", func(o *outcome) *time.Time { return columns.NullIfZero(o.result.scan.At) }),
+		columns.Of("status", "text", func(o *outcome) string { return string(o.result.status) }),
+		columns.Of("stalled", "boolean", func(o *outcome) bool { return o.result.stalled }),
+		columns.Of("unused", "boolean", func(o *outcome) bool { return o.result.unused }),
+		columns.Of("next_at", "timestamptz", func(o *outcome) *time.Time { return columns.NullIfZero(o.result.nextAt) }),
+		columns.Of("rank", "smallint", (*outcome).rank),
+		columns.Of("histories", "jsonb", func(o *outcome) []byte {
+			encoded, err := json.Marshal(o.result.histories, jsontext.AllowInvalidUTF8(true))
+			if err != nil {
+				invalid = fmt.Errorf("encoding the history of label %s: %w", o.check.id, err)
+			}
+			return encoded
+		}))
+	if invalid != nil {
+		return invalid
 	}
-	batch.Queue(`
-		UPDATE label_tracking
-		SET histories = $4, status = nullif($5, ''), stalled = $6, unused = $7, next_at = $8, rank = $9,
-			bought_at = $10, ordered_at = $13, intent_id = $14,
-			state = CASE WHEN $2 OR $3 = 'scanned' THEN $3 ELSE state END,
-			checked_at = CASE WHEN $2 OR $3 = 'scanned' THEN now() ELSE checked_at END,
-			scanned_at = CASE WHEN state = 'scanned' THEN scanned_at ELSE $11 END,
-			scan_recorded_at = CASE WHEN $3 = 'scanned' THEN coalesce(scan_recorded_at, clock_timestamp()) END,
-			check_began_at = CASE WHEN NOT $2 THEN coalesce(check_began_at, now()) END,
-			pieces_checked = CASE WHEN $2 THEN 0 ELSE $12 END,
-			pieces_unknown = NOT $2 AND $3 = 'unknown'
-		WHERE label_id = $1`,
-		c.id, r.complete, string(r.scan.State), encoded, string(r.status), r.stalled, r.unused, columns.NullIfZero(r.nextAt), rank, c.boughtAt,
-		columns.NullIfZero(r.scan.At), c.to, c.orderedAt, c.intentID)
-	return nil
+	_, err := tx.Exec(ctx, `
+		UPDATE label_tracking AS lt
+		SET histories = t.histories, status = nullif(t.status, ''), stalled = t.stalled, unused = t.unused, next_at = t.next_at, rank = t.rank,
+			bought_at = t.bought_at, ordered_at = t.ordered_at, intent_id = t.intent_id,
+			state = CASE WHEN t.complete OR t.state = 'scanned' THEN t.state ELSE lt.state END,
+			checked_at = CASE WHEN t.complete OR t.state = 'scanned' THEN now() ELSE lt.checked_at END,
+			scanned_at = CASE WHEN lt.state = 'scanned' THEN lt.scanned_at ELSE t.scanned_at END,
+			scan_recorded_at = CASE WHEN t.state = 'scanned' THEN coalesce(lt.scan_recorded_at, clock_timestamp()) END,
+			check_began_at = CASE WHEN NOT t.complete THEN coalesce(lt.check_began_at, now()) END,
+			pieces_checked = CASE WHEN t.complete THEN 0 ELSE t.pieces_checked END,
+			pieces_unknown = NOT t.complete AND t.state = 'unknown'
+		FROM `+rows.As("t")+`
+		WHERE `+bykey.Match("lt.label_id", "t.label_id"), rows.Args()...)
+	return err
 }
 
 // recordFailure backs the account off, for up to an hour. It also spreads the labels' next checks, so that
