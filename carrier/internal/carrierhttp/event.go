@@ -90,7 +90,16 @@ func withoutName(text, name string) string {
 	return regexp.MustCompile(`(?i)(^|\PL)`+regexp.QuoteMeta(name)+`(\PL|$)`).ReplaceAllString(text, "$1[name]$2")
 }
 
+// mayBePersonal reports whether text has something that every match of personalTail has. Most texts do not, and the
+// expression is the largest cost of tracking.
+func mayBePersonal(text string) bool {
+	return strings.ContainsAny(text, ":0123456789") || strings.Contains(strings.ToLower(text), "signed")
+}
+
 func withoutPersonalTail(text string) string {
+	if !mayBePersonal(text) {
+		return carrier.Sanitise(text)
+	}
 	if match := personalTail.FindStringIndex(text); match != nil {
 		text = strings.TrimRight(text[:match[0]], " ,.;:-(")
 	}

@@ -7,6 +7,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/stretchr/testify/require"
+	"pgregory.net/rapid"
 
 	"waybill/carrier"
 )
@@ -91,4 +92,13 @@ func TestScrubMakesTextsSafeToStore(t *testing.T) {
 		require.NotContains(t, field, "\x00")
 		require.Less(t, len(field), 2000)
 	}
+}
+
+func TestEveryPersonalTailReachesTheExpression(t *testing.T) {
+	t.Parallel()
+	tails := rapid.StringMatching(strings.TrimSuffix(personalTail.String(), ".*"))
+	rapid.Check(t, func(t *rapid.T) {
+		tail := tails.Draw(t, "tail")
+		require.True(t, mayBePersonal(tail), tail)
+	})
 }
