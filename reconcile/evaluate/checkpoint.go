@@ -71,7 +71,8 @@ func (e *evaluation) resume(ctx context.Context) error {
 		SELECT
 			(
 				SELECT checkpoint FROM reconcile_checkpoints
-				WHERE carrier = $1 AND settings = $2
+				-- No stored result depends on the retention of keys.
+				WHERE carrier = $1 AND settings - 'KeyTTL' = $2::jsonb - 'KeyTTL'
 					-- Labels that changed since the checkpoint are found by their time, which the archive does not index.
 					AND (least((checkpoint ->> 'Watermark')::timestamptz, $3) <= (SELECT max(newest) FROM archive_files)) IS NOT TRUE
 			),

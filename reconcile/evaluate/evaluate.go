@@ -233,7 +233,7 @@ func (s *Session) begin(ctx context.Context, r Request, emit func(reconcile.Find
 		SELECT now(), max(as_of) FILTER (WHERE as_of < $2), greatest(max(as_of), $2) FROM reconcile_runs WHERE carrier = $1`,
 		r.Carrier, record.Day(r.AsOf)).Scan(&e.now, record.Date(&e.PreviousAsOf), record.Date(&e.latest))
 	e.LookBack = e.latest > r.AsOf
-	e.rules.KeysSince = e.now.Add(-r.KeyTTL)
+	e.rules.KeysSince = r.keysSince(e.now)
 	e.saves = s.mode == Keep && !e.LookBack
 	e.Incremental = r.Incremental && (e.saves || r.Books)
 	e.unallocated, e.creditShops = make(map[string]caveat.Credit), make(map[string]string)

@@ -28,7 +28,7 @@ func (e *evaluation) args() pgx.NamedArgs {
 		"changed_since": since, "refunds_since": since.AddDate(0, 0, -2-max(e.rules.RefundDays, e.rules.GraceDays)),
 		"books": e.Books, "grace": e.rules.GraceDays, "last_allocation": previous.LastAllocation,
 		"carrier": e.Carrier, "as_of": record.Day(e.AsOf), "begin": e.begin, "end": e.end, "zone": e.rules.Zone.String(),
-		"early": reconcile.EarlyDays, "late": e.rules.LateBy(), "keys_since": e.rules.KeysSince, "key_ttl": e.KeyTTL,
+		"early": reconcile.EarlyDays, "late": e.rules.LateBy(), "key_ttl": e.KeyTTL,
 		"price_kinds": append(invoice.PriceKinds(), invoice.Unknown), "charges": e.Rules.Charges, "actor": Actor, "shortcut": !e.withoutShortcut,
 		"watermark": previous.Watermark, "last_call": previous.LastCall, "next_watermark": e.next.Watermark,
 		"next_last_call": e.next.LastCall, "next_allocation": e.next.LastAllocation, "until": e.until, "run": e.run, "range_rows": e.rangeRows,

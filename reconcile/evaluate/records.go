@@ -102,7 +102,8 @@ func (e *evaluation) scopeIntents(ctx context.Context) error {
 		SELECT caller_id, idem_key FROM scope_intents WHERE carrier = @carrier AND NOT (`+isNew+`) ON CONFLICT DO NOTHING`)
 }
 
-// checkLabelKeys reports the labels whose key is missing before its expiry, or does not say "bought".
+// checkLabelKeys reports the labels whose key is missing before its expiry, or does not say "bought". It reads the clock for each
+// label, because a range's snapshot may be much newer than the evaluation, and keys are swept meanwhile.
 func (e *evaluation) checkLabelKeys() step {
 	var l reconcile.Label
 	var exists bool
@@ -116,7 +117,10 @@ func (e *evaluation) checkLabelKeys() step {
 		FROM scope_labels l
 		LEFT JOIN idempotency_keys k ON k.caller_id = l.caller_id AND k.idem_key = l.created_by_key
 		WHERE l.carrier = @carrier AND l.bought_at < @end AND l.discarded IS NULL AND NOT l.archived
-			AND CASE WHEN k.caller_id IS NULL THEN l.bought_at > @keys_since ELSE k.state <> 'completed' OR k.response_status <> 201 END
+			AND CASE
+				WHEN k.caller_id IS NULL THEN l.bought_at > clock_timestamp() - @key_ttl::interval
+				ELSE k.state <> 'completed' OR k.response_status <> 201
+			END
 		ORDER BY l.bought_at, l.label_id`,
 		scanThen(selected, func() reconcile.Finding {
 			key := &k

@@ -40,7 +40,7 @@ type Overrides struct {
 // savedSettings is a carrier's row of reconcile_checkpoints.
 type savedSettings struct {
 	Settings
-	// sources says who set each setting, and has the path of the rules file under the key [rulesFile].
+	// sources says who set each setting, and also has the entries [rulesFile] and [keyTTLRaised].
 	sources map[string]string
 }
 
@@ -66,7 +66,11 @@ func (s *Session) Configure(ctx context.Context, r *Request, o Overrides) error 
 	saved.noteRulesFile()
 	r.Since = override(&saved, "since", &saved.Since, o.Since, o.FromConfig)
 	r.Timezone = override(&saved, "timezone", &saved.Timezone, o.Timezone, o.FromConfig)
+	keptFor := saved.KeyTTL
 	r.KeyTTL = override(&saved, "key_ttl", &saved.KeyTTL, o.KeyTTL, o.FromConfig)
+	if saved.KeyTTL > keptFor {
+		return s.noteLongerRetention(ctx, &saved)
+	}
 	return nil
 }
 
