@@ -14,6 +14,8 @@ import (
 	"github.com/google/uuid"
 	"github.com/riverqueue/river"
 	"github.com/stretchr/testify/require"
+	"go.uber.org/zap"
+	"go.uber.org/zap/zaptest/observer"
 
 	"waybill/carrier"
 	"waybill/outbox/internal/accept"
@@ -379,7 +381,8 @@ func TestTakeover(t *testing.T) {
 		for _, charge := range []bool{true, false} {
 			t.Run(name+"/Charged="+map[bool]string{true: "yes", false: "no"}[charge], func(t *testing.T) {
 				t.Parallel()
-				b := setup(t, caps)
+				core, logs := observer.New(zap.WarnLevel)
+				b := setup(t, caps, func(c *Config) { c.Logger = zap.New(core) })
 				_, id := b.accepted()
 				die(b, id, charge)
 				wait := requireSnooze(t, b.work(id))
@@ -389,6 +392,8 @@ func TestTakeover(t *testing.T) {
 				b.expireLease(id)
 				b.age(id, b.box.cfg.Lease)
 				b.workEvery(id, time.Second, 20)
+				require.InDelta(t, 1, value(b.box.cfg.Metrics.purchase.Takeovers), 0)
+				require.Equal(t, 1, logs.FilterMessageSnippet("took over").FilterField(zap.Stringer("intent_id", id)).Len())
 				if caps.Key == nil && caps.Lookup == nil {
 					require.Equal(t, SettledByPerson, b.row(id).SettledBy)
 					require.Zero(t, b.carrier.callCount())
@@ -396,7 +401,6 @@ func TestTakeover(t *testing.T) {
 				}
 				require.Equal(t, Purchased, b.row(id).State)
 				require.Equal(t, 1, b.carrier.charges())
-				require.InDelta(t, 1, value(b.box.cfg.Metrics.purchase.Takeovers), 0)
 			})
 		}
 	}

@@ -59,7 +59,8 @@ const (
 	NoJob      ClaimStatus = "no_job"      // The intent is final, is being searched for, or needs manual review.
 )
 
-// Claim is a lease with the step that is planned under it. Only Status and Wait are valid without a lease.
+// Claim is a lease with the step that is planned under it. Only Status and Wait are valid without a lease,
+// unless TookOver is true.
 // Hold it by pointer: at 1.4 KB, a copy would double the stack of every job in flight.
 type Claim struct {
 	Status ClaimStatus

@@ -27,6 +27,15 @@ func (s *Service) NextRetry(job *Job) time.Time {
 // Failures returns the number of failed runs of a job and of the jobs that it has replaced.
 func Failures(job *Job) int { return job.Args.Resumed.Retries + len(job.Errors) }
 
+// reportTakeover counts and logs a claim over an expired lease. The claim may have ended the attempt at once, by asking for a search
+// or for manual review.
+func (w *Worker) reportTakeover(job *Job, c *intent.Claim) {
+	w.cfg.Metrics.Takeovers.Inc()
+	w.Logger.Warn("took over from an attempt that stored no result",
+		zap.Stringer("intent_id", job.Args.IntentID), zap.Int64("job_id", job.ID), zap.String("carrier", c.Order.Carrier),
+		zap.String("step", string(c.Plan.Step)), zap.String("plan", string(c.Plan.Reason)))
+}
+
 // followUp reports what became of a conclusion, and returns the job's result for River.
 func (a *Attempt) followUp(c machine.Conclusion, completion intent.Completion) error {
 	if completion != intent.Stored {

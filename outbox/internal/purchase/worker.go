@@ -92,11 +92,11 @@ func (w *Worker) attempt(ctx context.Context, job *Job, pass *Pass) error {
 	if err != nil {
 		return err
 	}
+	if claim.TookOver {
+		w.reportTakeover(job, claim)
+	}
 	if claim.Status != intent.Granted {
 		return withoutLease(claim)
-	}
-	if claim.TookOver {
-		w.cfg.Metrics.Takeovers.Inc()
 	}
 	if err := fault.Point(ctx, "claim", "lease_granted"); err != nil {
 		return err
