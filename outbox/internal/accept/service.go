@@ -51,7 +51,8 @@ func New(ctx context.Context, cfg Config) *Service {
 	s := &Service{
 		Admission: admission.New(cfg.Target, cfg.Batch.Queue+cfg.Batch.Flushers*cfg.Batch.MaxBatch, cfg.Now),
 		cfg:       cfg,
-		// Workers take about a second to slow down, so the signal must come long before orders are refused.
+		// Workers take about a second to slow down, so the signal must come long before orders are refused. A smaller margin also
+		// signals under an ordinary load, even if the batch's own wait is left out of the latency.
 		pressure: pressure.NewDetector(cfg.Target * 2 / 5),
 	}
 	s.batches = groupcommit.New(ctx, cfg.Batch, s.flush)
