@@ -81,10 +81,9 @@ func (b browser) printNextWave(ctx context.Context, try int) (labels int, err er
 // closeManifest creates a manifest of the oldest ship date, and repeats the request until the carrier has made its form.
 func (h *hour) closeManifest() ([]figure, error) {
 	ctx := h.run.ctx
-	var request []byte
-	if err := h.db.QueryRow(ctx, `
-		SELECT json_build_object('ship_date', request ->> 'ship_date') FROM label_intents ORDER BY intent_id LIMIT 1`).Scan(&request); err != nil {
-		return nil, fmt.Errorf("reading the first ship date: %w", err)
+	request, err := h.manifestRequest()
+	if err != nil {
+		return nil, err
 	}
 	header := http.Header{
 		"Authorization": {"Bearer " + h.key}, "Content-Type": {"application/json"}, "Idempotency-Key": {"end-of-day"}, "Prefer": {"wait=20"},
@@ -94,7 +93,7 @@ func (h *hour) closeManifest() ([]figure, error) {
 		State  string `json:"state"`
 		Labels int    `json:"label_count"`
 	}
-	err := rig.Wait{Interval: time.Second}.Drain(ctx, "the manifest is finished", func() (int, error) {
+	err = rig.Wait{Interval: time.Second}.Drain(ctx, "the manifest is finished", func() (int, error) {
 		status, body, err := fetch(ctx, http.DefaultClient, http.MethodPost, h.api.URL+"/v1/manifests", header, request)
 		switch {
 		case err != nil:

@@ -6,7 +6,21 @@ import (
 	"fmt"
 	"net/http"
 	"time"
+
+	"waybill/internal/contract/shippable"
 )
+
+// manifestRequest returns a request for the manifest of the first label's ship date. Depending on the day and the hour, that
+// date is later than the purchase, or than the date in the order.
+func (s *stack) manifestRequest() (request []byte, err error) {
+	if err := s.db.QueryRow(s.run.ctx, `
+		SELECT json_build_object('ship_date', `+shippable.ShipDate+`)
+		FROM labels AS l JOIN label_intents AS i USING (intent_id)
+		ORDER BY l.label_id LIMIT 1`).Scan(&request); err != nil {
+		return nil, fmt.Errorf("reading the first ship date: %w", err)
+	}
+	return request, nil
+}
 
 // manifest buys 40,000 labels, which is the most that one manifest takes, and times the request that creates their manifest.
 // No worker sends it, because that time depends on the carrier.
@@ -20,8 +34,7 @@ func (r *run) manifest() error {
 		if _, err := s.burst(sized(r, 100*time.Second, 100*time.Millisecond)); err != nil {
 			return err
 		}
-		var request []byte
-		err := s.db.QueryRow(r.ctx, `SELECT json_build_object('ship_date', max(bought_at AT TIME ZONE 'UTC')::date) FROM labels`).Scan(&request)
+		request, err := s.manifestRequest()
 		if err := errors.Join(err, s.stopAll(), s.startAPI(nil)); err != nil {
 			return err
 		}
