@@ -30,19 +30,17 @@ type chore struct {
 }
 
 // The worker is replaced early, so that its successor runs for long enough to show whether its memory grows.
-// The night begins during the backup.
 var chores = []chore{
 	{"replacing the worker", 11, (*hour).replaceWorkerOnce},
 	{"the wave", 15, (*hour).printConsoleWave},
 	{"the manifest", 20, (*hour).closeManifest},
-	{"the backup", 28, (*hour).dump},
-	{"the night", 30, (*hour).reconcile},
+	{"the night and its backup", 30, (*hour).night},
 }
 
 const (
-	// These two periods replace defaults of 24 and 12 hours, which one hour would never reach. The keys outlast the night, which
-	// reads them. Tracking starts at once, so that it runs in both of the compared windows.
-	keyMinutes        = 35
+	// These two periods replace defaults of 24 and 12 hours, which one hour would never reach. As with the default, the oldest keys
+	// expire while the night reads them. Tracking starts at once, so that it runs in both of the compared windows.
+	keyMinutes        = 30
 	firstCheckMinutes = 1
 
 	// comparedMinutes is the length of the first and the last window.

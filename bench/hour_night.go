@@ -12,6 +12,8 @@ import (
 	"syscall"
 	"time"
 
+	"golang.org/x/sync/errgroup"
+
 	"waybill/test/rig"
 )
 
@@ -69,8 +71,8 @@ func writeInvoice(path string, lines []invoiceLine) (err error) {
 	return out.Flush()
 }
 
-// reconcile bills what the carrier has sold so far, by the carrier's own record, and runs the night.
-func (h *hour) reconcile() ([]figure, error) {
+// night bills the labels sold so far, and then starts the backup and the nightly run together.
+func (h *hour) night() ([]figure, error) {
 	folder, err := os.MkdirTemp("", "waybill-night")
 	if err != nil {
 		return nil, err
@@ -80,6 +82,21 @@ func (h *hour) reconcile() ([]figure, error) {
 	if err != nil {
 		return nil, err
 	}
+	var (
+		backup errgroup.Group
+		dumped []figure
+	)
+	backup.Go(func() (err error) {
+		dumped, err = h.dump()
+		return err
+	})
+	reconciled, err := h.reconcile(folder, lines, want)
+	err = errors.Join(err, backup.Wait())
+	return append(dumped, reconciled...), err
+}
+
+// reconcile runs the real nightly command on the folder's invoice, and compares its findings with the planted ones.
+func (h *hour) reconcile(folder string, lines int, want []finding) ([]figure, error) {
 	config := filepath.Join(folder, "reconcile.yaml")
 	carriers, err := filepath.Abs(h.carriersFile())
 	if err = errors.Join(err, os.WriteFile(config, fmt.Appendf(nil, "out: reports\ncarriers: %q\nsources:\n  - folder: invoices\n", carriers), 0o600)); err != nil {
