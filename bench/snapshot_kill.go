@@ -44,7 +44,15 @@ func (s *stack) replaceWorker(lease time.Duration) ([]figure, error) {
 			return nil, err
 		}
 	}
-	figures = append(figures, figure{What: "worker killed: time until those orders finished", Value: time.Since(killed).Seconds(), Unit: "s", AtMost: target.Seconds()})
+	finished := figure{What: "worker killed: time until those orders finished", Value: time.Since(killed).Seconds(), Unit: "s", AtMost: target.Seconds()}
+	var unsent float64
+	if err := s.db.QueryRow(ctx, `SELECT count(*) FROM carrier_calls WHERE reason = 'quiet_period_over' AND recorded_at > $1`, killed).Scan(&unsent); err != nil {
+		return nil, fmt.Errorf("counting the killed worker's unsent calls: %w", err)
+	}
+	if unsent > 0 { // Such an order may be bought only after its quiet period.
+		finished.AtMost += (lookupLag + lookupProcessing).Seconds()
+	}
+	figures = append(figures, figure{What: "worker killed: calls that it had recorded but not sent", Value: unsent, Count: true}, finished)
 	if open > 0 {
 		figures = append(figures, figure{What: "worker killed: still unfinished when the wait ended", Value: float64(open), Below: 1, Count: true})
 	}

@@ -120,10 +120,13 @@ func (s *stack) startCarrier(latency, spread time.Duration) (err error) {
 
 func (s *stack) carriersFile() string { return filepath.Join(s.dir, "carriers.yaml") }
 
+// These make up the stand-in's quiet period.
+const lookupLag, lookupProcessing = time.Second, 30 * time.Second
+
 // writeCarriers configures the account for the programs that start from now on.
 func (s *stack) writeCarriers(account string) error {
 	if account != blindAccount {
-		account += ", lookup_lag: 1s, lookup_processing: 30s"
+		account += fmt.Sprintf(", lookup_lag: %s, lookup_processing: %s", lookupLag, lookupProcessing)
 	}
 	return os.WriteFile(s.carriersFile(), fmt.Appendf(nil, defaultShipFrom+`
 carriers:
