@@ -7,7 +7,7 @@ MYPY_VERSION := 2.3.0
 GOTESTSUM_VERSION := v1.13.0
 PROTOC_GEN_GO_GRPC_VERSION := v1.6.2
 # Update the vulnerability scanner and its advisories before a release.
-VULN_VERSION := v1.9.0
+VULN_VERSION := v1.11.0
 VULNDB_VERSION := v0.0.0-20261105234957-e22db6528018
 
 LINT := $(CACHE)/golangci-lint-$(LINT_VERSION)
