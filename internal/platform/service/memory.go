@@ -1,10 +1,10 @@
 package service
 
 import (
-	"runtime"
 	"runtime/debug"
 	"runtime/metrics"
 	"sync"
+	"time"
 
 	"github.com/KimMachineGun/automemlimit/memlimit"
 )
@@ -24,6 +24,9 @@ const (
 
 	// maxPercent keeps an idle process small. It also limits the overshoot if the heap swells before the next adjustment.
 	maxPercent = 200
+
+	// paceInterval is shorter than the time that a busy process takes to allocate growth.
+	paceInterval = 50 * time.Millisecond
 )
 
 // ManageMemory sets a soft memory limit and paces the garbage collector, unless GOMEMLIMIT and GOGC do. The returned
@@ -37,36 +40,39 @@ func ManageMemory(getenv func(string) string) (stop func()) {
 	if getenv("GOGC") != "" {
 		return func() { debug.SetMemoryLimit(limit) }
 	}
-	p := &pacer{}
 	percent := debug.SetGCPercent(minPercent)
-	p.adjust()
+	done := make(chan struct{})
+	var pacer sync.WaitGroup
+	pacer.Go(func() { pace(done) })
 	return func() {
-		p.mu.Lock()
-		defer p.mu.Unlock()
-		p.stopped = true
+		close(done)
+		pacer.Wait()
 		debug.SetGCPercent(percent)
 		debug.SetMemoryLimit(limit)
 	}
 }
 
-// pacer adjusts GOGC after every collection, because Go has no setting for a growth in bytes.
-type pacer struct {
-	mu      sync.Mutex
-	stopped bool
-}
-
-func (p *pacer) adjust() {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.stopped {
-		return
-	}
+// pace adjusts GOGC to the live heap until done is closed, because Go has no setting for a growth in bytes. It polls,
+// because a cleanup or a finalizer runs only once its object has been swept, which a busy process delays until the
+// next collection is due.
+func pace(done <-chan struct{}) {
+	ticker := time.NewTicker(paceInterval)
+	defer ticker.Stop()
 	samples := []metrics.Sample{{Name: "/gc/heap/live:bytes"}, {Name: "/gc/scan/stack:bytes"}, {Name: "/gc/scan/globals:bytes"}}
-	metrics.Read(samples)
-	var live float64
-	for _, s := range samples {
-		live += float64(s.Value.Uint64())
+	for current := minPercent; ; {
+		metrics.Read(samples)
+		var live float64
+		for _, s := range samples {
+			live += float64(s.Value.Uint64())
+		}
+		if percent := int(min(max(100*growth/live, minPercent), maxPercent)); percent != current {
+			debug.SetGCPercent(percent) // This stops the world.
+			current = percent
+		}
+		select {
+		case <-done:
+			return
+		case <-ticker.C:
+		}
 	}
-	debug.SetGCPercent(int(min(max(100*growth/live, minPercent), maxPercent)))
-	runtime.AddCleanup(new(*pacer), (*pacer).adjust, p) // The next collection finds this object unreachable.
 }
