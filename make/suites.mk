@@ -58,8 +58,8 @@ test-kafka: test-tools ## Read the Kafka topic with kcat (KAFKA_BROKERS=HOST:POR
 	$(GOTEST) -tags kcat $(if $(KAFKA_BROKERS),-run Kafka ./internal/platform/kafka ./webhook ./internal/cli/root,-run Kcat) ./test/e2e $(TESTFLAGS)
 
 test-browser: bin/waybill bin/dev ## Test the console and the API reference in headless Chromium (SCREENSHOTS=DIR)
-	scripts/need $(or $(CHROMIUM),chromium) chromium npm npm psql postgresql-client
-	cd test/browser && npm ci --no-audit --no-fund --ignore-scripts
+	scripts/need $(or $(CHROMIUM),chromium) chromium psql postgresql-client
+	cd test/browser && npm ci --engine-strict --no-audit --no-fund --ignore-scripts
 	bin/dev postgres -- node --test --test-reporter=spec --test-concurrency=1 test/browser/*.test.js
 
 test-deploy: build test-tools $(KUBERNETES) $(PROMETHEUS) ## Test the alerts, and the Helm chart on a real kube-apiserver
@@ -67,7 +67,7 @@ test-deploy: build test-tools $(KUBERNETES) $(PROMETHEUS) ## Test the alerts, an
 	PATH="$(CURDIR)/bin:$(KUBERNETES)/bin:$$PATH" $(GOTEST) -tags helm ./test/helm $(TESTFLAGS)
 
 test-install: $(GRPC_TOOLS) ## Install from a clone and the .deb, then run the demo and the manual's examples (Debian)
-	scripts/need curl curl jq jq npm npm openssl openssl python3 python3 zsh zsh
+	scripts/need curl curl jq jq openssl openssl python3 python3 zsh zsh
 	PATH="$$PATH:$(GRPC_TOOLS)/bin" go test -tags install -skip= -count=1 -timeout 20m ./test/install $(TESTFLAGS)
 
 FAULTS ?= 21

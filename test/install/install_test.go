@@ -1,7 +1,7 @@
 //go:build install
 
 // Package install tests Waybill as a new user gets it. TestInstalled builds from a clone, so it sees
-// committed code only. Run it with "make test-install", which needs Node.js 20.19 or later.
+// committed code only. Run it with "make test-install", which needs Node.js 26.
 //
 // It runs the bash, ts and python blocks of the README, the introductory pages and the integrators' pages, in both Bash and
 // zsh. Put no comment in a command, because an interactive zsh reads it as arguments. Each line of a text block must appear
@@ -106,7 +106,7 @@ func testClients(t *testing.T, dir, repository string) {
 	require.NoError(t, os.CopyFS(dir, os.DirFS("testdata")))
 	require.NoError(t, os.WriteFile(filepath.Join(dir, "buy.ts"), []byte(blocks(t, "docs/integrators/clients.md", "ts")), 0o600))
 	t.Log(shell(t, dir, `. run/env
-		npm install --ignore-scripts --no-audit --no-fund --prefer-offline
+		npm install --engine-strict --ignore-scripts --no-audit --no-fund --prefer-offline
 		curl -fsSO "$WAYBILL_URL/v1/openapi.json"
 		REDOCLY_TELEMETRY=off REDOCLY_SUPPRESS_UPDATE_NOTICE=true npx redocly lint --format=stylish openapi.json
 		npx openapi-typescript openapi.json -o waybill.d.ts
