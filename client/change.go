@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"net/http"
 
-	"github.com/cenkalti/backoff/v4"
+	"github.com/cenkalti/backoff/v7"
 )
 
 type holdRequest struct {
@@ -62,7 +62,7 @@ func (c *Client) AwaitVoid(ctx context.Context, labelID string) (Label, error) {
 	if err != nil || label.VoidState != VoidRequested {
 		return label, err
 	}
-	label, err = backoff.RetryWithData(func() (Label, error) {
+	label, err = retry(ctx, newPause(), func() (Label, error) {
 		// Poll with a read, because another Void would restart a void that is in doubt.
 		now, err := c.Label(ctx, labelID)
 		switch {
@@ -73,7 +73,7 @@ func (c *Client) AwaitVoid(ctx context.Context, labelID string) (Label, error) {
 		default:
 			return now, nil
 		}
-	}, backoff.WithContext(newPause(), ctx))
+	})
 	var failed *Error
 	if err != nil && !errors.As(err, &failed) {
 		err = fmt.Errorf("voiding label %s: %w", labelID, &Error{Err: err}) // The context has ended.

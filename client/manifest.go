@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/cenkalti/backoff/v4"
+	"github.com/cenkalti/backoff/v7"
 )
 
 // ManifestRequest selects a manifest's labels, either by account and ship date or by id.
@@ -114,16 +114,16 @@ func (c *Client) CreateManifest(ctx context.Context, key string, r ManifestReque
 	if err != nil || m.State != ManifestPending {
 		return m, err
 	}
-	err = backoff.Retry(func() error {
+	m, err = retry(ctx, newPause(), func() (Manifest, error) {
 		now, err := c.Manifest(ctx, m.ManifestID)
 		if err != nil {
-			return backoff.Permanent(err)
+			return m, backoff.Permanent(err)
 		}
 		if m = now; m.State == ManifestPending {
-			return errManifestPending
+			return m, errManifestPending
 		}
-		return nil
-	}, backoff.WithContext(newPause(), ctx))
+		return m, nil
+	})
 	if _, ours := errors.AsType[*Error](err); err != nil && !ours {
 		err = fmt.Errorf("creating manifest %s: %w", key, &Error{Err: err}) // The context has ended.
 	}

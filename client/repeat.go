@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cenkalti/backoff/v4"
+	"github.com/cenkalti/backoff/v7"
 )
 
 // do repeats a request until it succeeds, fails permanently, or the context ends.
@@ -21,22 +21,22 @@ func (c *Client) do(ctx context.Context, r request) error {
 	}
 	var last *Error
 	pause := newPause()
-	err := backoff.Retry(func() error {
+	_, err := retry(ctx, pause, func() (none struct{}, _ error) {
 		failed := c.send(ctx, r, body)
 		if failed == nil {
-			return nil
+			return none, nil
 		}
 		if !c.repeats(r, failed) {
 			last = failed
-			return backoff.Permanent(failed)
+			return none, backoff.Permanent(failed)
 		}
 		// Keep the most useful error: one that names the intent, then any other, and lastly the end of the context.
 		if last == nil || ctx.Err() == nil && (last.IntentID == "" || failed.IntentID != "") {
 			last = failed
 		}
 		pause.heed(failed)
-		return failed
-	}, backoff.WithContext(pause, ctx))
+		return none, failed
+	})
 	var answered *Error
 	switch {
 	case err == nil:
@@ -45,6 +45,15 @@ func (c *Client) do(ctx context.Context, r request) error {
 		last.endedBy(err)
 	}
 	return fmt.Errorf("%s: %w", r.doing, last)
+}
+
+// retry repeats try until it succeeds or returns a permanent error. If the context ends first, it returns ctx.Err().
+func retry[T any](ctx context.Context, p *pause, try func() (T, error)) (T, error) {
+	result, err := backoff.Retry(ctx, try, backoff.WithBackOff(p), backoff.WithMaxElapsedTime(0))
+	if err == nil || errors.Is(err, backoff.ErrPermanent) {
+		return result, backoff.LastError(err)
+	}
+	return result, ctx.Err() // The library reports the context's cause, which need not match context.Canceled.
 }
 
 // endedBy puts the context's error in front of the last attempt's error.
@@ -75,12 +84,9 @@ type pause struct {
 }
 
 func newPause() *pause {
-	return &pause{ExponentialBackOff: backoff.NewExponentialBackOff(
-		backoff.WithInitialInterval(100*time.Millisecond),
-		backoff.WithMultiplier(2),
-		backoff.WithMaxInterval(10*time.Second),
-		backoff.WithMaxElapsedTime(0), // The context says when to give up.
-	)}
+	return &pause{ExponentialBackOff: &backoff.ExponentialBackOff{
+		InitialInterval: 100 * time.Millisecond, Multiplier: 2, MaxInterval: 10 * time.Second, RandomizationFactor: backoff.DefaultRandomizationFactor,
+	}}
 }
 
 // heed applies a response's Retry-After.

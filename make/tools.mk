@@ -1,7 +1,7 @@
 # Tools and servers are installed on first use, in a cache that all checkouts share.
 CACHE := $(or $(XDG_CACHE_HOME),$(HOME)/.cache)/waybill
 
-LINT_VERSION := 2.15.0
+LINT_VERSION := 2.16.0
 RUFF_VERSION := 0.16.9
 MYPY_VERSION := 2.3.0
 GOTESTSUM_VERSION := v1.13.0

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/nyaruka/phonenumbers"
+	"github.com/nyaruka/phonenumbers/v2"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"

@@ -10,8 +10,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/cenkalti/backoff/v4"
 	"golang.org/x/sync/errgroup"
+
+	"waybill/internal/platform/loop"
 )
 
 // order is one request as a caller makes it: the key and the body, the same on every repeat.
@@ -118,7 +119,7 @@ var errAgain = errors.New("no answer that says anything of the order")
 // runs, until an answer says what the order stands for.
 func (s *stack) submit(ctx context.Context, o order, header ...string) (answer, error) {
 	var a answer
-	err := backoff.Retry(func() (err error) {
+	err := loop.Backoff{Initial: 50 * time.Millisecond, Max: 50 * time.Millisecond}.Retry(ctx, func() (err error) {
 		a, err = s.post(ctx, s.api(), o, header...)
 		switch {
 		case err != nil:
@@ -128,7 +129,7 @@ func (s *stack) submit(ctx context.Context, o order, header ...string) (answer, 
 		default:
 			return nil
 		}
-	}, backoff.WithContext(&backoff.ConstantBackOff{Interval: 50 * time.Millisecond}, ctx))
+	})
 	return a, err
 }
 

@@ -49,7 +49,7 @@ func TestJudge(t *testing.T) {
 		want string
 	}{
 		"ALeafUsesTheStandardLibraryOnly": {goPackage{ImportPath: "waybill/carrier", Imports: []string{"time", "go.uber.org/zap"}}, "go.uber.org/zap"},
-		"TheClientBringsItsBackOffOnly":   {goPackage{ImportPath: "waybill/client", Imports: []string{"github.com/cenkalti/backoff/v4", "github.com/google/uuid"}}, "uuid"},
+		"TheClientBringsItsBackOffOnly":   {goPackage{ImportPath: "waybill/client", Imports: []string{"github.com/cenkalti/backoff/v7", "github.com/google/uuid"}}, "uuid"},
 		"TheClientKnowsNoService":         {goPackage{ImportPath: "waybill/client", Imports: []string{"waybill/internal/contract/problem"}}, "problem"},
 		"SiblingsNeverMeet":               {goPackage{ImportPath: "waybill/caller", Imports: []string{"waybill/outbox"}}, "waybill/outbox"},
 		"AcceptingKnowsNoWorker":          {goPackage{ImportPath: "waybill/outbox/internal/accept", Imports: []string{"waybill/outbox/internal/purchase"}}, "purchase"},

@@ -132,7 +132,7 @@ var rules = []rule{
 	},
 	{
 		packages:   "client/...",
-		allow:      "client github.com/cenkalti/backoff/v4",
+		allow:      "client github.com/cenkalti/backoff/v7",
 		stdlibOnly: true,
 		why:        "users import the client, so it depends on the contract only",
 	},

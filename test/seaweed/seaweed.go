@@ -15,12 +15,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/cenkalti/backoff/v4"
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/stretchr/testify/require"
 
 	"waybill/internal/platform/daemon"
+	"waybill/internal/platform/loop"
 )
 
 // The credentials, region and bucket of every server.
@@ -96,7 +96,7 @@ func (s *Server) connect(ctx context.Context) (err error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
-	return backoff.Retry(func() error {
+	return loop.Backoff{Initial: 200 * time.Millisecond, Max: 200 * time.Millisecond}.Retry(ctx, func() error {
 		_ = s.Client.MakeBucket(ctx, Bucket, minio.MakeBucketOptions{}) // It exists on a retry.
 		// A new server can stall its second write for more than ten seconds.
 		for range 2 {
@@ -108,7 +108,7 @@ func (s *Server) connect(ctx context.Context) (err error) {
 			}
 		}
 		return nil
-	}, backoff.WithContext(backoff.NewConstantBackOff(200*time.Millisecond), ctx))
+	})
 }
 
 // FreePorts returns n distinct loopback ports that are not in use.

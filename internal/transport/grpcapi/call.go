@@ -6,7 +6,8 @@ import (
 	"io"
 	"net/http"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/reflect/protoreflect"
 	"google.golang.org/protobuf/types/descriptorpb"
@@ -42,7 +43,8 @@ type call struct {
 	// elements is reserved for the decoded message until its orders are converted to JSON.
 	elements elementShare
 
-	body bytes.Reader
+	body   bytes.Reader
+	header http.Header // of the response
 }
 
 type callKey struct{}
@@ -85,10 +87,33 @@ func handle[Req, Res any, ReqPtr message[Req]](s *server, m method, h func(conte
 		}
 		return res, nil
 	}
-	s.mux.Handle(procedure, s.serve("POST "+procedure, m, connect.NewUnaryHandlerSimple(procedure, unary,
-		connect.WithSchema(schema), connect.WithIdempotency(connect.IdempotencyLevel(options.GetIdempotencyLevel())),
-		withSizeLimit(m.maxBytes), withCodecs(),
-	)))
+	methods := connect.NewServer()
+	methods.Register(connect.Method{Handler: unaryHandler(unary), Spec: connect.Spec{
+		Procedure: procedure, Schema: schema, IdempotencyLevel: connect.IdempotencyLevel(options.GetIdempotencyLevel()),
+	}})
+	s.mux.Handle(procedure, s.serve("POST "+procedure, m, mount(methods, m.maxBytes, withCodecs())))
+}
+
+// unaryHandler adapts a function to a method with one request and one response.
+func unaryHandler[Req, Res any](h func(context.Context, *Req) (*Res, error)) connect.ServerFunc {
+	return func(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+		req := new(Req)
+		if err := stream.Receive(req); err != nil {
+			return err
+		}
+		res, err := h(ctx, req)
+		if err != nil {
+			return err
+		}
+		return stream.Send(res)
+	}
+}
+
+// mount serves methods over HTTP. It limits a request's messages to maxBytes, both as sent and after decompression.
+func mount(methods *connect.Server, maxBytes int, options ...connecthttp.Option) http.Handler {
+	mux := http.NewServeMux()
+	connecthttp.Mount(mux, methods, append(options, connecthttp.WithReadMaxBytes(maxBytes), connecthttp.WithCompressMinBytes(compressFrom))...)
+	return mux
 }
 
 // serve admits a call, passes it to Connect, and then counts and logs it.
@@ -96,6 +121,7 @@ func (s *server) serve(route string, m method, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		growStack(0)
 		c := &call{Outcome: apicore.Outcome{Route: route, RequestID: apicore.RequestID(r.Header), Status: http.StatusOK, Started: s.Now()}}
+		c.header = w.Header()
 		r, span := tracing.Serve(r, route)
 		w.Header().Set(apicore.RequestIDHeader, c.RequestID)
 		w.Header().Set("Cache-Control", "no-store")
@@ -155,4 +181,4 @@ func (c *call) refuse(err error) *problem.Error {
 }
 
 // fail is refuse, and returns the error to send.
-func (c *call) fail(err error) error { return connectError(c.refuse(err), c.RequestID) }
+func (c *call) fail(err error) error { return connectError(c.refuse(err), c.RequestID, c.header) }

@@ -7,7 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
 	"github.com/google/uuid"
 	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/stretchr/testify/require"
@@ -135,28 +136,31 @@ func TestConnectAndGRPCWeb(t *testing.T) {
 	r := setup(t)
 	id := r.accept(r.request("1"))
 	url := "http://" + r.grpcAddr + waybillv1.LabelService_GetIntent_FullMethodName
-	for name, option := range map[string]connect.ClientOption{
-		"Connect": connect.WithClientOptions(), "JSON": connect.WithProtoJSON(), "GRPCWeb": connect.WithGRPCWeb(),
-		"GET": connect.WithClientOptions(connect.WithHTTPGet(), connect.WithIdempotency(connect.IdempotencyNoSideEffects)),
+	spec := connect.Spec{Procedure: waybillv1.LabelService_GetIntent_FullMethodName, IdempotencyLevel: connect.IdempotencyNoSideEffects}
+	for name, options := range map[string][]connecthttp.Option{
+		"Connect": nil, "JSON": {connecthttp.WithProtoJSON()}, "GRPCWeb": {connecthttp.WithGRPCWeb()}, "GET": {connecthttp.WithHTTPGet()},
 	} {
-		client := connect.NewClient[waybillv1.GetIntentRequest, waybillv1.GetIntentResponse](r.client, url, option)
-		get := func(apiKey, requestID string) (*connect.Response[waybillv1.GetIntentResponse], error) {
-			req := connect.NewRequest(&waybillv1.GetIntentRequest{Key: &waybillv1.GetIntentRequest_RequestId{RequestId: requestID}})
-			req.Header().Set("Authorization", "Bearer "+apiKey)
-			return client.CallUnary(t.Context(), req)
+		client := connect.NewClient(connecthttp.NewTransport(r.client, "http://"+r.grpcAddr, options...))
+		ctx, info := connect.NewClientContext(t.Context())
+		get := func(apiKey, requestID string) (*waybillv1.GetIntentResponse, error) {
+			info.RequestHeader().Set("Authorization", "Bearer "+apiKey)
+			res := new(waybillv1.GetIntentResponse)
+			return res, client.CallUnary(ctx, spec, &waybillv1.GetIntentRequest{Key: &waybillv1.GetIntentRequest_RequestId{RequestId: requestID}}, res)
 		}
 		res, err := get(r.key, "label:1")
 		require.NoError(t, err, name)
-		require.Equal(t, id, res.Msg.GetIntent().GetIntentId())
-		require.Equal(t, "no-store", res.Header().Get("Cache-Control"))
+		require.Equal(t, id, res.GetIntent().GetIntentId())
+		require.Equal(t, "no-store", info.ResponseHeader().Get("Cache-Control"))
 		for apiKey, want := range map[string]connect.Code{r.key: connect.CodeNotFound, "": connect.CodeUnauthenticated} {
 			_, err = get(apiKey, "label:2")
 			var refused *connect.Error
 			require.ErrorAs(t, err, &refused, name)
 			require.Equal(t, want, refused.Code(), name)
-			require.Equal(t, "google.rpc.ErrorInfo", refused.Details()[0].Type(), name)
+			require.Equal(t, "google.rpc.ErrorInfo", refused.Details()[0].Type, name)
 		}
 	}
+	code, _ := r.post(url, `{"request_id": "label:1"}`, "Content-Type", "application/json; charset=utf-8")
+	require.Equal(t, http.StatusOK, code)
 	code, res := r.post(url, `{"request_id": "label:1", "colour": "red"}`)
 	require.Equal(t, http.StatusBadRequest, code)
 	require.Contains(t, res["message"], "colour is not a known field. The fields are: intent_id, request_id.")

@@ -3,10 +3,14 @@ package grpcapi
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"encoding/json/jsontext"
 	"fmt"
+	"io"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connecthttp"
+	"connectrpc.com/connect/v2/connectproto"
 	"github.com/tidwall/gjson"
 	"google.golang.org/protobuf/encoding/protojson"
 	"google.golang.org/protobuf/proto"
@@ -23,37 +27,21 @@ type payload struct {
 }
 
 // codec encodes messages, and leaves decoding to [payload.decode].
-type codec struct {
-	name   string
-	isJSON bool
+type codec struct{ connect.Codec }
+
+func withCodecs() connecthttp.Option {
+	return connecthttp.WithCodecs(codec{connectproto.NewBinaryCodec()}, codec{connectproto.NewJSONCodec()})
 }
 
-func withCodecs() connect.HandlerOption {
-	return connect.WithHandlerOptions(
-		connect.WithCodec(codec{"proto", false}), connect.WithCodec(codec{"json", true}), connect.WithCodec(codec{"json; charset=utf-8", true}))
-}
-
-func (c codec) Name() string { return c.name }
-
-func (c codec) Marshal(v any) ([]byte, error) {
-	m, ok := v.(proto.Message)
-	switch {
-	case !ok:
-		return nil, fmt.Errorf("cannot encode a %T", v)
-	case c.isJSON:
-		return protojson.Marshal(m)
-	default:
-		return proto.Marshal(m)
-	}
-}
-
-func (c codec) Unmarshal(data []byte, v any) error {
+func (c codec) UnmarshalRead(_ context.Context, src io.Reader, v any) error {
 	p, ok := v.(*payload)
 	if !ok {
 		return fmt.Errorf("cannot decode a %T", v)
 	}
-	*p = payload{bytes.Clone(data), c.isJSON} // Connect reuses data.
-	return nil
+	var data bytes.Buffer
+	_, err := io.Copy(&data, src) // Connect passes a buffer, so this allocates once.
+	*p = payload{data.Bytes(), c.Name() == connect.CodecNameJSON}
+	return err
 }
 
 // check returns the number of the request's elements, or an error if the request must not be decoded. It refuses

@@ -2,14 +2,14 @@ package grpcapi
 
 import (
 	"cmp"
-	"errors"
 	"maps"
 	"net/http"
 	"regexp"
 	"strconv"
 	"strings"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/connect/v2/connectproto"
 	"google.golang.org/genproto/googleapis/rpc/errdetails"
 	"google.golang.org/protobuf/proto"
 	"google.golang.org/protobuf/types/known/anypb"
@@ -56,17 +56,17 @@ var codeByStatus = map[int]connect.Code{
 	http.StatusServiceUnavailable:    connect.CodeUnavailable,
 }
 
-// connectError returns the error of a whole call.
-func connectError(refused *problem.Error, requestID string) *connect.Error {
+// connectError returns the error of a whole call, and adds its metadata to the response's header.
+func connectError(refused *problem.Error, requestID string, header http.Header) *connect.Error {
 	text, details := describe(refused, requestID)
-	err := connect.NewError(statusCode(refused.Document), errors.New(text))
+	err := connect.NewError(statusCode(refused.Document), text)
 	for _, m := range details {
-		if detail, failure := connect.NewErrorDetail(m); failure == nil {
-			err.AddDetail(detail)
+		if detail, failure := connectproto.NewErrorDetail(m); failure == nil {
+			err = err.WithDetail(detail)
 		}
-		// gRPC's own retries read this trailer, not RetryInfo.
+		// gRPC's own retries read this field, not RetryInfo. An error's headers are also its trailers: see [response].
 		if retry, ok := m.(*errdetails.RetryInfo); ok {
-			err.Meta().Set("Grpc-Retry-Pushback-Ms", strconv.FormatInt(retry.GetRetryDelay().AsDuration().Milliseconds(), 10))
+			header.Set("Grpc-Retry-Pushback-Ms", strconv.FormatInt(retry.GetRetryDelay().AsDuration().Milliseconds(), 10))
 		}
 	}
 	return err

@@ -4,48 +4,13 @@ import (
 	"bytes"
 	"compress/gzip"
 	"encoding/binary"
-	"fmt"
 	"io"
 	"net/http"
 	"sync"
-
-	"connectrpc.com/connect"
 )
 
 // compressFrom is the size from which a response is compressed, if the client accepts that.
 const compressFrom = 16 << 10
-
-// withSizeLimit limits a request's messages to maxBytes, both as sent and after decompression.
-func withSizeLimit(maxBytes int) connect.HandlerOption {
-	return connect.WithHandlerOptions(
-		connect.WithReadMaxBytes(maxBytes), connect.WithCompressMinBytes(compressFrom),
-		connect.WithCompression("gzip",
-			func() connect.Decompressor { return &limitedGzip{limit: maxBytes} },
-			func() connect.Compressor { return gzip.NewWriter(io.Discard) }),
-	)
-}
-
-// limitedGzip fails once its output exceeds the limit. Connect's own decompressor continues to the end, only to
-// report the size, and 4 MiB can expand to 4 GiB.
-type limitedGzip struct {
-	reader      gzip.Reader
-	limit, read int
-}
-
-func (g *limitedGzip) Reset(r io.Reader) error {
-	g.read = 0
-	return g.reader.Reset(r)
-}
-
-func (g *limitedGzip) Read(p []byte) (int, error) {
-	n, err := g.reader.Read(p)
-	if g.read += n; g.read > g.limit {
-		return 0, connect.NewError(connect.CodeResourceExhausted, fmt.Errorf("the message exceeds the limit of %d bytes after decompression", g.limit))
-	}
-	return n, err
-}
-
-func (g *limitedGzip) Close() error { return g.reader.Close() }
 
 var gzipReaders = sync.Pool{New: func() any { return new(gzip.Reader) }}
 

@@ -3,12 +3,15 @@ package grpcapi
 import (
 	"bytes"
 	"compress/gzip"
+	"context"
 	"encoding/binary"
-	"io"
 	"net/http"
+	"net/http/httptest"
 	"testing"
 
+	"connectrpc.com/connect/v2"
 	"github.com/stretchr/testify/require"
+	"google.golang.org/protobuf/types/known/emptypb"
 )
 
 func zipped(t *testing.T, size int) []byte {
@@ -48,15 +51,29 @@ func TestDecodedSize(t *testing.T) {
 	}
 }
 
+// A stream of 4 MiB can expand to 4 GiB. Its checksum is wrong here, which only a reader that reached the end would notice.
 func TestDecompressionStopsAtTheLimit(t *testing.T) {
 	t.Parallel()
-	g, compressed := &limitedGzip{limit: 1000}, bytes.NewReader(zipped(t, 10<<20))
-	require.NoError(t, g.Reset(compressed))
-	_, err := io.Copy(io.Discard, g)
-	require.ErrorContains(t, err, "exceeds the limit of 1000 bytes after decompression")
-	require.Greater(t, int64(compressed.Len()), compressed.Size()/2, "unread bytes")
-
-	require.NoError(t, g.Reset(bytes.NewReader(zipped(t, 1000))))
-	_, err = io.Copy(io.Discard, g)
-	require.NoError(t, err)
+	const limit, procedure = 20_000, "/test.Service/Method"
+	methods := connect.NewServer()
+	methods.Register(connect.Method{
+		Spec:    connect.Spec{Procedure: procedure},
+		Handler: unaryHandler(func(context.Context, *payload) (*emptypb.Empty, error) { return new(emptypb.Empty), nil }),
+	})
+	post := func(body []byte) int {
+		req, res := httptest.NewRequestWithContext(t.Context(), http.MethodPost, procedure, bytes.NewReader(body)), httptest.NewRecorder()
+		req.Header = http.Header{"Content-Type": {"application/proto"}, "Content-Encoding": {"gzip"}}
+		mount(methods, limit, withCodecs()).ServeHTTP(res, req)
+		return res.Code
+	}
+	damaged := func(size int) []byte {
+		body := zipped(t, size)
+		require.Less(t, len(body), limit)
+		body[len(body)-8]++
+		return body
+	}
+	require.Equal(t, http.StatusOK, post(zipped(t, limit)))
+	require.Equal(t, http.StatusBadRequest, post(damaged(limit)))
+	require.Equal(t, http.StatusTooManyRequests, post(zipped(t, limit+1)))
+	require.Equal(t, http.StatusTooManyRequests, post(damaged(1<<20)))
 }

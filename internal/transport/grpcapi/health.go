@@ -2,11 +2,11 @@ package grpcapi
 
 import (
 	"context"
-	"errors"
 	"net/http"
 	"time"
 
-	"connectrpc.com/connect"
+	"connectrpc.com/connect/v2"
+	"connectrpc.com/grpcreflect/v2"
 	healthv1 "google.golang.org/grpc/health/grpc_health_v1"
 
 	"waybill/internal/transport/grpcapi/waybillv1"
@@ -15,14 +15,26 @@ import (
 // watchInterval is how often a Watch call checks for a change.
 const watchInterval = time.Second
 
-// handleHealth registers grpc.health.v1.Health, which reports what /readyz does.
-func (s *server) handleHealth(option connect.HandlerOption) {
-	s.mux.Handle(healthv1.Health_Check_FullMethodName, connect.NewUnaryHandlerSimple(healthv1.Health_Check_FullMethodName, s.check, option))
-	watch := connect.NewServerStreamHandlerSimple(healthv1.Health_Watch_FullMethodName, s.watch, option)
-	s.mux.HandleFunc(healthv1.Health_Watch_FullMethodName, func(w http.ResponseWriter, r *http.Request) {
-		_ = http.NewResponseController(w).SetWriteDeadline(time.Time{}) // If this fails, the client watches again.
-		watch.ServeHTTP(w, r)
-	})
+// handlePublic registers reflection and grpc.health.v1.Health, which reports what /readyz does. Like /readyz and
+// /v1/openapi.json, they need no API key. Their requests have no lists, so the size limit bounds them.
+func (s *server) handlePublic() {
+	methods := connect.NewServer()
+	methods.Register(
+		connect.Method{Spec: connect.Spec{Procedure: healthv1.Health_Check_FullMethodName}, Handler: unaryHandler(s.check)},
+		connect.Method{Spec: connect.Spec{Procedure: healthv1.Health_Watch_FullMethodName, StreamType: connect.StreamTypeServer}, Handler: s.watch},
+	)
+	grpcreflect.Register(methods, grpcreflect.WithNamer(grpcreflect.NamerFunc(func() []string {
+		return []string{waybillv1.LabelService_ServiceDesc.ServiceName, healthv1.Health_ServiceDesc.ServiceName}
+	})))
+	public := mount(methods, smallRequest)
+	for spec := range methods.Specs() {
+		s.mux.HandleFunc(spec.Procedure, func(w http.ResponseWriter, r *http.Request) {
+			if spec.Procedure == healthv1.Health_Watch_FullMethodName {
+				_ = http.NewResponseController(w).SetWriteDeadline(time.Time{}) // If this fails, the client watches again.
+			}
+			public.ServeHTTP(w, r)
+		})
+	}
 }
 
 func (s *server) health(ctx context.Context, service string) healthv1.HealthCheckResponse_ServingStatus {
@@ -39,13 +51,17 @@ func (s *server) health(ctx context.Context, service string) healthv1.HealthChec
 func (s *server) check(ctx context.Context, req *healthv1.HealthCheckRequest) (*healthv1.HealthCheckResponse, error) {
 	status := s.health(ctx, req.GetService())
 	if status == healthv1.HealthCheckResponse_SERVICE_UNKNOWN {
-		return nil, connect.NewError(connect.CodeNotFound, errors.New("unknown service"))
+		return nil, connect.NewError(connect.CodeNotFound, "unknown service")
 	}
 	return &healthv1.HealthCheckResponse{Status: status}, nil
 }
 
 // watch sends each change of status. It ends when the process stops, so that it does not delay the shutdown.
-func (s *server) watch(ctx context.Context, req *healthv1.HealthCheckRequest, stream *connect.ServerStream[healthv1.HealthCheckResponse]) error {
+func (s *server) watch(ctx context.Context, _ connect.Spec, stream connect.ServerStream) error {
+	req := new(healthv1.HealthCheckRequest)
+	if err := stream.Receive(req); err != nil {
+		return err
+	}
 	ticker := time.NewTicker(watchInterval)
 	defer ticker.Stop()
 	for last := healthv1.HealthCheckResponse_UNKNOWN; ; {

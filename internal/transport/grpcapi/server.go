@@ -8,15 +8,12 @@ package grpcapi
 import (
 	"net/http"
 
-	"connectrpc.com/connect"
-	"connectrpc.com/grpcreflect"
+	"connectrpc.com/connect/v2/connecthttp"
 	"golang.org/x/sync/semaphore"
-	healthv1 "google.golang.org/grpc/health/grpc_health_v1"
 
 	"waybill/caller"
 	"waybill/internal/order"
 	"waybill/internal/transport/apicore"
-	"waybill/internal/transport/grpcapi/waybillv1"
 )
 
 const (
@@ -36,12 +33,12 @@ type server struct {
 
 	elements *semaphore.Weighted
 	mux      *http.ServeMux
-	errors   *connect.ErrorWriter
+	errors   *connecthttp.ErrorWriter
 }
 
 // NewServer returns an unstarted server for HTTP/2, with or without TLS, and for HTTP/1.1.
 func NewServer(core *apicore.Core) *http.Server {
-	s := &server{Core: core, elements: semaphore.NewWeighted(decodedElements), mux: http.NewServeMux(), errors: connect.NewErrorWriter()}
+	s := &server{Core: core, elements: semaphore.NewWeighted(decodedElements), mux: http.NewServeMux(), errors: connecthttp.NewErrorWriter()}
 	limit := core.Limits.Take
 	handle(s, method{"CreateLabel", caller.LabelsWrite, core.AdmitOrder, order.MaxBody + envelopeSize}, s.createLabel)
 	handle(s, method{"BatchCreateLabels", caller.LabelsWrite, core.AdmitOrder, order.MaxBatchBody}, s.batchCreateLabels)
@@ -51,13 +48,7 @@ func NewServer(core *apicore.Core) *http.Server {
 	handle(s, method{"GetLabel", caller.LabelsRead, nil, smallRequest}, s.getLabel)
 	handle(s, method{"GetDocument", caller.LabelsRead, nil, smallRequest}, s.getDocument)
 	handle(s, method{"VoidLabel", caller.LabelsWrite, limit, smallRequest}, s.voidLabel)
-
-	// Like /readyz and /v1/openapi.json, these need no API key. Their requests have no lists, so the size limit bounds them.
-	small := withSizeLimit(smallRequest)
-	s.handleHealth(small)
-	reflector := grpcreflect.NewStaticReflector(waybillv1.LabelService_ServiceDesc.ServiceName, healthv1.Health_ServiceDesc.ServiceName)
-	s.mux.Handle(grpcreflect.NewHandlerV1(reflector, small))
-	s.mux.Handle(grpcreflect.NewHandlerV1Alpha(reflector, small))
+	s.handlePublic()
 
 	server := core.Server("grpc", s.mux)
 	server.HTTP2 = &http.HTTP2Config{MaxConcurrentStreams: maxStreams}

@@ -5,7 +5,6 @@ package riverpatch
 
 import (
 	"context"
-	"fmt"
 	"slices"
 	"time"
 
@@ -65,8 +64,7 @@ func (d Driver) GetExecutor() riverdriver.Executor { return d.executor }
 type executor struct {
 	riverdriver.Executor
 
-	// These run the two statements that every job needs. The second compares its jobs with each other, so its plan depends
-	// on their number.
+	// These run the two statements that every job needs. The plan of the second depends on the number of its jobs.
 	fetching, finishing riverdriver.Executor
 
 	pool      *pgxpool.Pool
@@ -124,24 +122,4 @@ func (executor) JobGetCancelRequested(context.Context, *riverdriver.JobGetCancel
 func (e executor) LeaderResign(ctx context.Context, term *riverdriver.LeaderResignParams) (bool, error) {
 	tag, err := e.pool.Exec(ctx, `DELETE FROM river_leader WHERE leader_id = $1 AND elected_at = $2`, term.LeaderID, term.ElectedAt)
 	return tag.RowsAffected() > 0, err
-}
-
-// Begin implements [riverdriver.Executor].
-func (e executor) Begin(ctx context.Context) (riverdriver.ExecutorTx, error) {
-	tx, err := e.Executor.Begin(ctx)
-	return executorTx{tx}, err
-}
-
-type executorTx struct{ riverdriver.ExecutorTx }
-
-// JobSchedule disables nested loops for its transaction. After an outage, stale statistics make Postgres
-// choose a quadratic plan, which exceeds River's 30 s timeout at about 5,000 jobs. Setting this on the
-// pool would also affect River's other queries, and does not work through a transaction pooler.
-func (e executorTx) JobSchedule(
-	ctx context.Context, params *riverdriver.JobScheduleParams,
-) ([]*riverdriver.JobScheduleResult, error) {
-	if err := e.Exec(ctx, `SET LOCAL enable_nestloop = off`); err != nil {
-		return nil, fmt.Errorf("disabling nested loops: %w", err)
-	}
-	return e.ExecutorTx.JobSchedule(ctx, params)
 }

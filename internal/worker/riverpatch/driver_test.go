@@ -64,7 +64,6 @@ func TestABacklogIsScheduledInOneGo(t *testing.T) {
 		require.Len(t, made, backlog)
 		return searches() - before
 	}
-	require.Greater(t, schedule(riverpgxv5.New(db).GetExecutor()), backlog*backlog, "River compares each with every other")
 	require.Less(t, schedule(newDriver(testdb.Pool(t, url), upTo(1)).GetExecutor()), 3*backlog)
 }
 

@@ -17,7 +17,7 @@ import (
 var joinsByKey = strings.NewReplacer(
 	"river_job.id = locked_jobs.id", jobqueue.MatchJob("locked_jobs.id"),
 	"river_job.id = job_input.id", jobqueue.MatchJob("job_input.id"),
-	"updated.id = river_job.id", "updated.id = job_input.id",
+	"river_job.id = not_updated.id", jobqueue.MatchJob("not_updated.id"),
 )
 
 // byKey returns an executor whose queries find their jobs by key. river_job is empty most of the time, so the plans that

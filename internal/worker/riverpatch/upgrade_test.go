@@ -3,13 +3,10 @@ package riverpatch
 import (
 	"context"
 	"log/slog"
-	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
 
-	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/riverdriver"
 	"github.com/riverqueue/river/rivertype"
@@ -25,17 +22,10 @@ func TestMain(m *testing.M) { test.Main(m) }
 type spy struct {
 	Driver
 
-	fetched, scheduled, polledCancellations atomic.Bool
+	fetched, polledCancellations atomic.Bool
 }
 
 func (s *spy) GetExecutor() riverdriver.Executor { return spyExecutor{s.Driver.GetExecutor(), s} }
-
-func (s *spy) TraceQueryStart(ctx context.Context, _ *pgx.Conn, q pgx.TraceQueryStartData) context.Context {
-	s.scheduled.CompareAndSwap(false, strings.Contains(q.SQL, "enable_nestloop"))
-	return ctx
-}
-
-func (*spy) TraceQueryEnd(context.Context, *pgx.Conn, pgx.TraceQueryEndData) {}
 
 type spyExecutor struct {
 	riverdriver.Executor
@@ -56,7 +46,7 @@ func (blockingJob) Kind() string { return "blocking" }
 func TestRiverCallsEveryOverride(t *testing.T) {
 	t.Parallel()
 	s := new(spy)
-	pool := testdb.ConfiguredPool(t, testdb.URL(t), func(config *pgxpool.Config) { config.ConnConfig.Tracer = s })
+	pool := testdb.Pool(t, testdb.URL(t))
 	s.Driver = newDriver(pool, func(ctx context.Context, queue string, room int, fetch func(int) ([]*rivertype.JobRow, error)) error {
 		s.fetched.Store(true)
 		return upTo(1)(ctx, queue, room, fetch)
@@ -79,6 +69,5 @@ func TestRiverCallsEveryOverride(t *testing.T) {
 	t.Cleanup(func() { <-client.Stopped() })
 
 	require.Eventually(t, s.fetched.Load, time.Minute, 20*time.Millisecond, "JobGetAvailable")
-	require.Eventually(t, s.scheduled.Load, time.Minute, 20*time.Millisecond, "JobSchedule")
 	require.Eventually(t, s.polledCancellations.Load, time.Minute, 20*time.Millisecond, "JobGetCancelRequested")
 }

@@ -6,13 +6,13 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cenkalti/backoff/v4"
 	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	"go.uber.org/zap"
 
 	"waybill/carrier"
 	"waybill/internal/platform/fault"
+	"waybill/internal/platform/loop"
 	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/txn"
 )
@@ -108,13 +108,14 @@ func (c *Claim) SetShipDate(date string) {
 // For the same reason it retries an unknown commit, until the lease would have expired.
 func (s *Store) Claim(ctx context.Context, req ClaimRequest) (*Claim, error) {
 	ctx = context.WithoutCancel(ctx)
-	c, err := backoff.RetryWithData(func() (*Claim, error) {
-		c, err := s.claims.Do(ctx, req)
+	var c *Claim
+	err := retryFor(s.cfg.Leases.Of(req.Account.ID), time.Second).Retry(ctx, func() (err error) {
+		c, err = s.claims.Do(ctx, req)
 		if err != nil && !errors.Is(err, txn.ErrUnavailable) {
-			return nil, backoff.Permanent(err)
+			return loop.Permanent(err)
 		}
-		return c, err
-	}, retryFor(s.cfg.Leases.Of(req.Account.ID), time.Second))
+		return err
+	})
 	if err != nil {
 		return nil, fmt.Errorf("claiming label intent %s: %w", req.IntentID, err)
 	}
@@ -219,10 +220,6 @@ func (s *Store) decide(c *Claim, req ClaimRequest, row *Row, plans *plannedSteps
 }
 
 // retryFor returns the pauses between the tries of an operation that may take as long as patience.
-func retryFor(patience, maxPause time.Duration) backoff.BackOff {
-	return backoff.NewExponentialBackOff(
-		backoff.WithInitialInterval(100*time.Millisecond),
-		backoff.WithMaxInterval(maxPause),
-		backoff.WithMaxElapsedTime(max(patience, time.Millisecond)), // Zero would mean no limit.
-	)
+func retryFor(patience, maxPause time.Duration) loop.Backoff {
+	return loop.Backoff{Initial: 100 * time.Millisecond, Max: maxPause, Patience: max(patience, time.Millisecond)} // Zero would mean no limit.
 }

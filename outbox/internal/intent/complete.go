@@ -6,11 +6,11 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cenkalti/backoff/v4"
 	"github.com/jackc/pgx/v5"
 
 	"waybill/internal/platform/fault"
 	"waybill/internal/platform/groupcommit"
+	"waybill/internal/platform/loop"
 	"waybill/internal/platform/tracing"
 	"waybill/outbox/internal/txn"
 )
@@ -57,7 +57,7 @@ var errFenced = errors.New("another attempt holds the intent")
 
 func (s *Store) completeWithin(ctx context.Context, r *Result, patience retries) (completion Completion, err error) {
 	paid := r.Conclusion.Label != nil
-	err = backoff.Retry(func() (err error) {
+	err = retryFor(patience.limit, 5*time.Second).Retry(ctx, func() (err error) {
 		if completion, err = s.TryComplete(ctx, *r); err != nil {
 			patience.failed(err)
 		}
@@ -65,13 +65,13 @@ func (s *Store) completeWithin(ctx context.Context, r *Result, patience retries)
 		case err == nil && completion == Fenced && paid:
 			return errFenced
 		case errors.Is(err, groupcommit.ErrClosed), txn.IsDataError(err):
-			return backoff.Permanent(err)
+			return loop.Permanent(err)
 		case err == nil, paid, errors.Is(err, txn.ErrUnavailable): // A paid label is retried after any other error.
 			return err
 		default:
-			return backoff.Permanent(err)
+			return loop.Permanent(err)
 		}
-	}, backoff.WithContext(retryFor(patience.limit, 5*time.Second), ctx))
+	})
 	if errors.Is(err, errFenced) {
 		return completion, nil
 	}

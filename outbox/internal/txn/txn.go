@@ -18,7 +18,6 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/cenkalti/backoff/v4"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
@@ -26,6 +25,7 @@ import (
 	"waybill/internal/platform/bykey"
 	"waybill/internal/platform/durable"
 	"waybill/internal/platform/fault"
+	"waybill/internal/platform/loop"
 	"waybill/internal/platform/monitor"
 	"waybill/internal/platform/notify"
 )
@@ -119,18 +119,14 @@ func (r Runner) InPlainTx(ctx context.Context, fn Func) error {
 }
 
 func (r Runner) retry(ctx context.Context, try func() error) error {
-	pause := backoff.NewExponentialBackOff(
-		backoff.WithInitialInterval(20*time.Millisecond),
-		backoff.WithMaxInterval(500*time.Millisecond),
-		backoff.WithMaxElapsedTime(r.Patience),
-	)
-	err := backoff.Retry(func() error {
+	pause := loop.Backoff{Initial: 20 * time.Millisecond, Max: 500 * time.Millisecond, Patience: r.Patience}
+	err := pause.Retry(ctx, func() error {
 		err := try()
 		if err != nil && !IsTransient(err) {
-			return backoff.Permanent(err)
+			return loop.Permanent(err)
 		}
 		return err
-	}, backoff.WithContext(pause, ctx))
+	})
 	if err != nil && IsTransient(err) {
 		return fmt.Errorf("%w: %w", ErrUnavailable, err)
 	}

@@ -12,11 +12,11 @@ import (
 	"strconv"
 	"time"
 
-	"github.com/cenkalti/backoff/v4"
 	"github.com/google/uuid"
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 	"github.com/wneessen/go-mail"
 
+	"waybill/internal/platform/loop"
 	"waybill/internal/platform/settingsfile"
 )
 
@@ -78,8 +78,9 @@ func (c Config) Validate() error {
 // Send tries every destination, whether or not another fails.
 func (c Config) Send(ctx context.Context, getenv func(string) string, m Message) error {
 	var errs []error
+	pause := loop.Backoff{Initial: 500 * time.Millisecond, Max: time.Minute, Tries: 1 + retries}
 	try := func(what string, send func() error) {
-		if err := backoff.Retry(send, backoff.WithContext(backoff.WithMaxRetries(backoff.NewExponentialBackOff(), retries), ctx)); err != nil {
+		if err := pause.Retry(ctx, send); err != nil {
 			errs = append(errs, fmt.Errorf("sending the summary by %s: %w", what, err))
 		}
 	}
@@ -125,7 +126,7 @@ func (s *SMTP) send(ctx context.Context, getenv func(string) string, m Message) 
 func (w *Webhook) send(ctx context.Context, getenv func(string) string, id string, body []byte) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, cmp.Or(w.URL, getenv(w.URLEnv)), bytes.NewReader(body))
 	if err != nil || request.Host == "" {
-		return backoff.Permanent(errors.New("its URL is empty or invalid"))
+		return loop.Permanent(errors.New("its URL is empty or invalid"))
 	}
 	request.Header.Set("Content-Type", "application/json")
 	request.Header.Set("Webhook-Id", id)
@@ -135,7 +136,7 @@ func (w *Webhook) send(ctx context.Context, getenv func(string) string, id strin
 			err = fmt.Errorf("%s must hold whsec_ followed by base64", w.SecretEnv)
 		}
 		if err != nil {
-			return backoff.Permanent(fmt.Errorf("secret_env: %w", err))
+			return loop.Permanent(fmt.Errorf("secret_env: %w", err))
 		}
 	}
 	client := http.Client{Timeout: attemptTimeout, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
