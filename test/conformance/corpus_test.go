@@ -66,9 +66,9 @@ func withContact(r *rand.Rand, c *catalog.Catalog, a carrier.Address) carrier.Ad
 	a.Email = pick(r, "", "ada@example.org", " First.Last+shop@mail.example.org ")
 	a.State = pick(r, strings.ToUpper, strings.ToLower, strings.TrimSpace)(a.State)
 	s, _, _ := c.Normalize("sim", carrier.Shipment{ShipTo: a}, "", time.Now())
-	number := phonenumbers.GetExampleNumberForType(s.ShipTo.Country, pick(r, phonenumbers.MOBILE, phonenumbers.FIXED_LINE))
+	number := phonenumbers.GetExampleNumberForTypeInRegion(s.ShipTo.Country, pick(r, phonenumbers.MOBILE, phonenumbers.FIXED_LINE))
 	if len(phonenumbers.Format(number, phonenumbers.E164)) <= 10 { // FedEx needs ten digits.
-		number = phonenumbers.GetExampleNumberForType(s.ShipTo.Country, phonenumbers.MOBILE)
+		number = phonenumbers.GetExampleNumberForTypeInRegion(s.ShipTo.Country, phonenumbers.MOBILE)
 	}
 	a.Phone = phonenumbers.Format(number, pick(r, phonenumbers.NATIONAL, phonenumbers.INTERNATIONAL, phonenumbers.E164))
 	a.Phone = strings.ReplaceAll(a.Phone, " ", pick(r, " ", "-", ".", "\u00a0", "ー"))

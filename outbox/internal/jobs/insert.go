@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"log/slog"
 	"slices"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -29,19 +28,15 @@ func (silentDriver) SupportsListenNotify() bool { return false }
 
 // NewInserter returns a River client that only inserts jobs.
 func NewInserter(db *pgxpool.Pool, logger *zap.Logger) (*river.Client[pgx.Tx], error) {
-	return river.NewClient(silentDriver{riverpgxv5.New(db)}, &river.Config{Logger: Logger(logger), Hooks: []rivertype.Hook{&databaseClock{}}})
+	return river.NewClient(silentDriver{riverpgxv5.New(db)}, &river.Config{Logger: Logger(logger), Hooks: []rivertype.Hook{&availableAtFront{}}})
 }
 
-// databaseClock schedules jobs by the database's clock, so that an API with a fast clock does not
-// delay them.
-type databaseClock struct{ river.HookDefaults }
+// availableAtFront lets a job at the [jobqueue.Front] run at once. River would leave any job that has a time to its scheduler.
+type availableAtFront struct{ river.HookDefaults }
 
-// InsertBegin implements [rivertype.HookInsertBegin]. River stores the zero time as now().
-func (*databaseClock) InsertBegin(_ context.Context, params *rivertype.JobInsertParams) error {
-	switch {
-	case params.State == rivertype.JobStateAvailable:
-		params.ScheduledAt = new(time.Time)
-	case params.ScheduledAt != nil && jobqueue.AtFront(*params.ScheduledAt):
+// InsertBegin implements [rivertype.HookInsertBegin].
+func (*availableAtFront) InsertBegin(_ context.Context, params *rivertype.JobInsertParams) error {
+	if params.ScheduledAt != nil && jobqueue.AtFront(*params.ScheduledAt) {
 		params.State = rivertype.JobStateAvailable
 	}
 	return nil
