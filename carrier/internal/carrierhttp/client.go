@@ -107,6 +107,7 @@ func (c *Client) Request(ctx context.Context, method string, segments ...string)
 	for i, s := range segments {
 		segments[i] = escape(s)
 	}
+	//nolint:gosec // G125: every segment has been escaped.
 	req := &http.Request{Method: method, URL: c.base.JoinPath(segments...), Header: http.Header{"Accept": {JSON}}}
 	req.URL.Host = strings.TrimSuffix(req.URL.Host, ":") // An empty port means the default.
 	if c.authorize != nil {

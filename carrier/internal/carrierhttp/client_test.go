@@ -78,6 +78,7 @@ func TestRequestMatchesNewRequest(t *testing.T) {
 		base, err := url.Parse(raw)
 		require.NoError(t, err)
 		for _, segment := range []string{"id", "", "..", "a/b", "%zz", "a b?#", "\x00\xff\r\n"} {
+			//nolint:gosec // G125: the segment is escaped.
 			req, err := http.NewRequestWithContext(t.Context(), http.MethodPost, base.JoinPath("labels", escape(segment)).String(), nil)
 			require.NoError(t, err)
 			req.Header.Set("Accept", JSON)

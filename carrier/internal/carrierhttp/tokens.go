@@ -63,6 +63,7 @@ func NewTokens(c *Client, path, clientID string, style oauth2.AuthStyle) *Tokens
 	return &Tokens{
 		Now:    time.Now, //nolint:forbidigo // Tokens expire by the real clock.
 		client: c, refusals: map[string]*refusal{},
+		//nolint:gosec // G125: path is a constant of the adapter.
 		config: clientcredentials.Config{ClientID: clientID, TokenURL: c.base.JoinPath(path).String(), AuthStyle: style},
 	}
 }
