@@ -119,7 +119,7 @@ linters:
   exclusions:
     rules:
       # A command's main is where clocks, contexts and standard output come from, and so is a test.
-      - path: (^|/)(cmd|internal/cli|internal/platform/command)/|(^|/)client/example/|_test\.go$
+      - path: (^|/)(cmd|app/cli|internal/command)/|(^|/)client/example/|_test\.go$
         linters: [forbidigo]
         text: time\.(Now|Since|Until)|context\.(Background|TODO)|fmt\.Print
       # A load measures by the clock, and so does the benchmark, which is a command.
@@ -134,12 +134,12 @@ linters:
       # person's rights: what they are told, they may do. Nothing here comes from the network, and
       # none of them is in an image. Folders are for a database server that runs
       # under another user, so that user must be able to pass through them.
-      - path: (^|/)(internal/cli/dev|bench)/|(^|/)(internal/platform/(daemon|pgcluster)|test/(patroni|pgrig|testdb)|tools)/|_test\.go$
+      - path: (^|/)(app/cli/dev|bench)/|(^|/)(internal/(daemon|pgcluster)|test/(patroni|pgrig|testdb)|tools)/|_test\.go$
         linters: [gosec]
         text: "G(204|301|302|304|306|702|703):"
       # The simulator serves no HTML and always sets a media type. It stands here because gosec finds it only in some
       # runs, and a directive beside the line is refused in the others.
-      - path: (^|/)carrier/sim/simserver/
+      - path: (^|/)simulator/
         linters: [gosec]
         text: "G705:"
       # NewGCMWithRandomNonce generates the nonce and requires the argument to be nil.

@@ -3,7 +3,7 @@
 #   docker run --rm waybill api --help
 
 # To use other base images, pass --build-arg GO_IMAGE=NAME or --build-arg BASE_IMAGE=NAME.
-ARG GO_IMAGE=golang:1.27.3
+ARG GO_IMAGE=golang:1.27.5
 ARG BASE_IMAGE=scratch
 # The programs report the release's number, unless VERSION gives another.
 ARG VERSION=
@@ -17,8 +17,8 @@ RUN go mod download
 COPY . .
 ARG VERSION
 RUN go build -trimpath -buildvcs=false -o /out/usr/local/bin/ -ldflags "-s -w \
-        -X waybill/internal/platform/command.buildVersion=${VERSION} \
-        -X waybill/internal/platform/command.sourceChecksum=$(bash scripts/source-checksum)" \
+        -X waybill/internal/command.buildVersion=${VERSION} \
+        -X waybill/internal/command.sourceChecksum=$(bash scripts/source-checksum)" \
         ./cmd/waybill ./cmd/api ./cmd/worker ./cmd/reconcile ./cmd/carriersim
 # The scratch image has no CA certificates. Waybill needs them for TLS connections to carriers and databases.
 RUN mkdir -p /out/etc/ssl/certs && cp /etc/ssl/certs/ca-certificates.crt /out/etc/ssl/certs/

@@ -1,13 +1,12 @@
 # Run `make help` for the list of targets.
 
-# Programs and tests use one build mode, so each package compiles once. An older Go downloads this one.
-export GOTOOLCHAIN := go1.27.3
+# Programs and tests use one build mode, so each package compiles once.
 export CGO_ENABLED := 0
 # The linker discards debug information, so the compiler need not produce it.
 export GOFLAGS := $(sort $(GOFLAGS) -trimpath -gcflags=all=-dwarf=false)
 
-VERSION := $(shell cat internal/platform/command/VERSION)
-STAMP := -X waybill/internal/platform/command
+VERSION := $(shell cat internal/command/VERSION)
+STAMP := -X waybill/internal/command
 GOBUILD := go build -ldflags "-s -w $(STAMP).buildVersion=$(VERSION) $(STAMP).sourceChecksum=$$(scripts/source-checksum)"
 
 # Batch scheduling on Linux saves about 20% when many processes share few cores.
@@ -57,7 +56,7 @@ clean: ## Remove build output and the state of make run
 PACKAGES ?= ./...
 
 # The slowest packages start first, so that none is left to run alone at the end.
-SLOWEST := ./outbox ./test/e2e ./internal/cli/reconcile ./internal/transport/console ./internal/transport/httpapi
+SLOWEST := ./outbox ./test/e2e ./app/cli/reconcile ./app/console ./app/httpapi
 test: test-tools ## Run the quick tier: all packages and end-to-end tests (PACKAGES=, TESTFLAGS=)
 	@$(TEST_RUNNER) --raw-command -- scripts/test-packages '$(PACKAGES:./...=$(SLOWEST) ./...)' \
 		$(GOTEST_FLAGS) -shuffle=on $(TESTFLAGS)
@@ -82,7 +81,7 @@ vet: ## Run go vet
 LINT_BASE := d895741
 lint: $(LINT) $(PYTHON_LINT) ## Run the linters
 	$(LINT) run
-	$(LINT) run --new-from-rev=$(LINT_BASE) --build-tags=faultinject,overload,postgresfaults,size ./test/crash ./test/e2e ./internal/cli/reconcile ./internal/platform/fault
+	$(LINT) run --new-from-rev=$(LINT_BASE) --build-tags=faultinject,overload,postgresfaults,size ./test/crash ./test/e2e ./app/cli/reconcile ./internal/fault
 	cd bench && $(LINT) run --new-from-rev=$(LINT_BASE)
 	$(PYTHON_LINT)/bin/ruff check --no-cache examples/connector
 	$(PYTHON_LINT)/bin/ruff format --no-cache --diff examples/connector
@@ -101,22 +100,22 @@ vuln: $(VULNDB) ## Check that the code reaches no known vulnerability
 db/schema: ## Regenerate migrations/schema.sql
 	go test ./migrations -run '^TestSchemaFile$$' -count=1 -update
 
-GENERATED := internal/transport/grpcapi/waybillv1
-BUF = PATH="$(CURDIR)/bin:$(dir $(PROTOC_GEN_GO_GRPC)):$$PATH" $(GRPC_TOOLS)/bin/buf
+GENERATED := app/grpcapi/waybillv1
+WITH_PLUGINS = PATH="$(CURDIR)/bin:$(dir $(PROTOC_GEN_GO_GRPC)):$$PATH"
 
 # The plugin has the version of the protobuf library in go.mod.
 bin/protoc-gen-go: go.mod
 	go build -o $@ google.golang.org/protobuf/cmd/protoc-gen-go
 
-proto: $(GRPC_TOOLS) $(PROTOC_GEN_GO_GRPC) bin/protoc-gen-go ## Format proto/ and regenerate its Go code
+proto: $(BUF) $(PROTOC_GEN_GO_GRPC) bin/protoc-gen-go ## Format proto/ and regenerate its Go code
 	$(BUF) format -w proto
-	$(BUF) generate proto --template proto/buf.gen.yaml --clean -o $(GENERATED)
+	$(WITH_PLUGINS) $(BUF) generate proto --template proto/buf.gen.yaml --clean -o $(GENERATED)
 
 # The underscore hides the second copy from the go command.
-lint-proto: $(GRPC_TOOLS) $(PROTOC_GEN_GO_GRPC) bin/protoc-gen-go ## Lint proto/, and check that its Go code is current
+lint-proto: $(BUF) $(PROTOC_GEN_GO_GRPC) bin/protoc-gen-go ## Lint proto/, and check that its Go code is current
 	$(BUF) lint proto
 	$(BUF) format --diff --exit-code proto
-	$(BUF) generate proto --template proto/buf.gen.yaml --clean -o bin/_generated
+	$(WITH_PLUGINS) $(BUF) generate proto --template proto/buf.gen.yaml --clean -o bin/_generated
 	diff -r bin/_generated $(GENERATED) || { echo 'The generated code is out of date. Run make proto.' >&2; exit 1; }
 
 include make/suites.mk make/compat.mk make/stress.mk make/dist.mk

@@ -59,7 +59,7 @@ services:
     build:
       context: .
       args:
-        GO_IMAGE: ${GO_IMAGE:-golang:1.27.3}
+        GO_IMAGE: ${GO_IMAGE:-golang:1.27.5}
         BASE_IMAGE: ${BASE_IMAGE:-scratch}
         VERSION: ${VERSION:-}
     pull_policy: missing
@@ -137,7 +137,7 @@ services:
 
   # Prometheus and Grafana are optional. Start them with: docker compose --profile observe up -d
   prometheus:
-    image: ${PROMETHEUS_IMAGE:-prom/prometheus:v3.5.0}
+    image: ${PROMETHEUS_IMAGE:-prom/prometheus:v3.17.0}
     profiles: [observe]
     command: ["--config.file=/etc/prometheus/prometheus.yml", "--storage.tsdb.path=/prometheus"]
     volumes:

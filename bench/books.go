@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"waybill/internal/platform/loop"
+	"waybill/internal/loop"
 )
 
 // books are the questions that tell what has become of orders.

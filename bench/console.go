@@ -16,7 +16,7 @@ import (
 	"sync"
 	"time"
 
-	"waybill/internal/platform/loop"
+	"waybill/internal/loop"
 )
 
 // consolePages are the measured pages. A search for a complete identifier leads to an order's page.

@@ -2,6 +2,8 @@ module waybill/bench
 
 go 1.27.3
 
+toolchain go1.27.5
+
 require (
 	github.com/HdrHistogram/hdrhistogram-go v1.4.0
 	github.com/dbos-inc/dbos-transact-golang v1.9.0

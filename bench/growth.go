@@ -8,7 +8,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/platform/loop"
+	"waybill/internal/loop"
 	"waybill/test/load"
 )
 

@@ -9,8 +9,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"waybill/internal/platform/daemon"
-	"waybill/internal/platform/loop"
+	"waybill/internal/daemon"
+	"waybill/internal/loop"
 	"waybill/test/load"
 )
 

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"time"
 
-	"waybill/internal/platform/loop"
+	"waybill/internal/loop"
 	"waybill/test/rig"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"waybill/internal/platform/loop"
+	"waybill/internal/loop"
 )
 
 // idleAccount is a stack that buys through one carrier's adapter, and the caller that sends its waves.

@@ -20,7 +20,7 @@ import (
 	"syscall"
 	"time"
 
-	"waybill/internal/platform/command"
+	"waybill/internal/command"
 )
 
 func main() {

@@ -7,7 +7,7 @@ import (
 	"net/http"
 	"time"
 
-	"waybill/internal/contract/shippable"
+	"waybill/outbox/shippable"
 )
 
 // manifestRequest returns a request for the manifest of the first label's ship date. Depending on the day and the hour, that

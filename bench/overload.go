@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"waybill/internal/platform/loop"
+	"waybill/internal/loop"
 	"waybill/test/load"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"waybill/internal/platform/loop"
+	"waybill/internal/loop"
 )
 
 // packerPatience is how long one order may take, with all its retries and its download.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/platform/daemon"
+	"waybill/internal/daemon"
 )
 
 func TestPackerRepeatsOnlyWhenAsked(t *testing.T) {

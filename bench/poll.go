@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"waybill/internal/platform/loop"
+	"waybill/internal/loop"
 	"waybill/test/rig"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strconv"
 	"strings"
 
-	"waybill/internal/platform/daemon"
+	"waybill/internal/daemon"
 )
 
 // program is a running program of a stack.

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"waybill/internal/platform/daemon"
+	"waybill/internal/daemon"
 	"waybill/test/rig"
 )
 

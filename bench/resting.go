@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"waybill/internal/platform/loop"
+	"waybill/internal/loop"
 )
 
 const scrapeInterval = 15 * time.Second

@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"waybill/internal/platform/command"
+	"waybill/internal/command"
 )
 
 // part is a piece of the benchmark that can be run alone.

@@ -7,7 +7,7 @@ import (
 	"os"
 	"time"
 
-	"waybill/internal/platform/pgcluster"
+	"waybill/internal/pgcluster"
 )
 
 // The short form runs every part at a tiny size, to show that the benchmark still works. It enforces counts only.

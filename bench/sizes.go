@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"waybill/internal/platform/loop"
+	"waybill/internal/loop"
 )
 
 // size is how large the tables are that should stop growing, some time into a load.

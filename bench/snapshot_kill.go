@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"waybill/internal/platform/loop"
+	"waybill/internal/loop"
 )
 
 // replaceWorker kills the worker and starts another. Its figures include the time until every order that was accepted before the

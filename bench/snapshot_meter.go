@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"waybill/internal/platform/loop"
+	"waybill/internal/loop"
 )
 
 const (

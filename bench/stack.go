@@ -14,7 +14,7 @@ import (
 
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"waybill/internal/platform/pgcluster"
+	"waybill/internal/pgcluster"
 	"waybill/test/load"
 	"waybill/test/rig"
 )

@@ -8,7 +8,7 @@ import (
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
-	"waybill/internal/platform/loop"
+	"waybill/internal/loop"
 )
 
 const (

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"waybill/internal/platform/loop"
+	"waybill/internal/loop"
 )
 
 // trackingRate measures how fast one account is tracked at a carrier that takes one parcel per request. The account buys

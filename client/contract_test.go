@@ -52,7 +52,7 @@ type schema struct {
 
 func readContract(t *testing.T) contract {
 	t.Helper()
-	text, err := os.ReadFile("../internal/transport/httpapi/openapi.json")
+	text, err := os.ReadFile("../app/httpapi/openapi.json")
 	require.NoError(t, err)
 	var c contract
 	require.NoError(t, json.Unmarshal(text, &c, json.MatchCaseInsensitiveNames(true)))

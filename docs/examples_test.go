@@ -32,7 +32,7 @@ func TestExamplesNameTheirShop(t *testing.T) {
 	files, err := filepath.Glob("*/*.md")
 	require.NoError(t, err)
 	order := regexp.MustCompile(`(?i)("purchased", |shop"?: "example",\s+)?"?order_?id"?: ["'\d].*`)
-	for _, file := range append(files, "../README.md", "../internal/transport/httpapi/openapi.json", "../internal/cli/dev/guide.go") {
+	for _, file := range append(files, "../README.md", "../app/httpapi/openapi.json", "../app/cli/dev/guide.go") {
 		text := testfile.Read(t, file)
 		require.Empty(t, regexp.MustCompile(`label:[^/:\s]+:\S+:v\d`).FindAllString(text, -1), "%s has keys without a shop", file)
 		for _, match := range order.FindAllStringSubmatch(text, -1) {

@@ -14,7 +14,7 @@ import (
 // test/e2e sends the page's order.
 func TestMigratingNamesRealFields(t *testing.T) {
 	t.Parallel()
-	contract := gjson.Parse(testfile.Read(t, "../internal/transport/httpapi/openapi.json"))
+	contract := gjson.Parse(testfile.Read(t, "../app/httpapi/openapi.json"))
 	page := testfile.Read(t, "integrators/migrating.md")
 	for heading, schema := range map[string]string{"Orders": "LabelRequest", "Addresses": "Address", "Customs": "Customs", "Labels": "Label"} {
 		for _, name := range waybillColumn(t, page, heading, 3) {

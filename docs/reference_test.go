@@ -19,7 +19,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/platform/command"
+	"waybill/internal/command"
 	"waybill/test/testfile"
 )
 
@@ -30,7 +30,7 @@ func TestReference(t *testing.T) {
 	t.Parallel()
 	r := reference{settings: map[string]string{}, metrics: map[string]string{}, fallbackOf: map[string][]string{}}
 	// The services come first: their description of a shared setting is the most complete.
-	for _, root := range []string{"internal/platform/service", "internal/worker", "internal/operations", "internal", "document", "outbox", "reconcile", "webhook"} {
+	for _, root := range []string{"internal/service", "app/worker", "internal/operations", "internal", "document", "outbox", "reconcile", "webhook"} {
 		require.NoError(t, filepath.WalkDir(filepath.Join("..", root), r.read))
 	}
 	for name, settings := range r.fallbackOf {
@@ -42,7 +42,7 @@ func TestReference(t *testing.T) {
 	r.settings["WAYBILL_OIDC_CLIENT_SECRET"] = "The OIDC client secret."
 	r.settings["WAYBILL_WEBHOOK_ENCRYPTION_KEYS"] = "Keys that [encrypt webhook secrets](operators/security.md#encrypting-webhook-secrets), in base64 and separated by commas. The first key encrypts."
 	// The variables after the blank line belong to examples and tests.
-	known := regexp.MustCompile("(?s)knownVariables = strings.Fields\\(`(.*?)\n\n").FindStringSubmatch(testfile.Read(t, "../internal/platform/command/variables.go"))
+	known := regexp.MustCompile("(?s)knownVariables = strings.Fields\\(`(.*?)\n\n").FindStringSubmatch(testfile.Read(t, "../internal/command/variables.go"))
 	for name := range strings.FieldsSeq(known[1]) {
 		require.NotEmpty(t, r.settings["WAYBILL_"+name], "WAYBILL_%s is not described", name)
 	}

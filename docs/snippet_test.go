@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/contract/problem"
+	"waybill/outbox/problem"
 	"waybill/test/testfile"
 )
 

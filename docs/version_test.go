@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/platform/command"
+	"waybill/internal/command"
 	"waybill/test/testfile"
 )
 

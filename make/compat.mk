@@ -9,13 +9,13 @@ PREVIOUS_TREE := $(shell git cat-file -e $(PREVIOUS_COMMIT) 2>/dev/null && echo 
 test-long chaos pgbouncer compat drills bench-reconcile: $(PREVIOUS_TREE)
 test-long chaos pgbouncer compat drills bench-reconcile: export PREVIOUS_RELEASE = $(PREVIOUS_TREE)
 
-APIDIFF_VERSION := v0.0.0-20261121134650-e1094eeca1b5
-OASDIFF_VERSION := v1.39.0
+APIDIFF_VERSION := v0.0.0-20261211212107-2c960c75c82f
+OASDIFF_VERSION := v1.46.0
 APIDIFF := $(CACHE)/apidiff-$(APIDIFF_VERSION)/apidiff
 OASDIFF := $(CACHE)/oasdiff-$(OASDIFF_VERSION)/oasdiff
 
-compat: build seaweed $(RELEASE_TREES) $(APIDIFF) $(OASDIFF) $(GRPC_TOOLS) ## Upgrade from each release; compare its behaviour, Go API, contracts and settings (RELEASES=)
-	RELEASE_TREES="$(RELEASE_TREES)" APIDIFF=$(APIDIFF) OASDIFF=$(OASDIFF) BUF=$(GRPC_TOOLS)/bin/buf \
+compat: build seaweed $(RELEASE_TREES) $(APIDIFF) $(OASDIFF) $(BUF) ## Upgrade from each release; compare its behaviour, Go API, contracts and settings (RELEASES=)
+	RELEASE_TREES="$(RELEASE_TREES)" APIDIFF=$(APIDIFF) OASDIFF=$(OASDIFF) BUF=$(BUF) \
 		$(WITH_POSTGRES) go test -vet=off -tags compat -count=1 -parallel 8 -timeout 30m -skip TestDrills $(TESTFLAGS) ./test/compat
 	RELEASE_TREES="$(RELEASE_TREES)" $(WITH_POSTGRES) go test -vet=off -tags compat -count=1 -run TestReleasedRoles ./test/e2e
 
@@ -23,14 +23,15 @@ drills: build seaweed $(RELEASE_TREES) $(PG_PREFIX)/bin/postgres $(PROMETHEUS) #
 	RELEASE_TREES="$(RELEASE_TREES)" UPGRADE_BIN=$(PG_PREFIX)/bin PROMTOOL=$(PROMETHEUS)/usr/bin/promtool \
 		$(WITH_POSTGRES) go test -vet=off -tags compat -count=1 -parallel 7 -timeout 30m -run TestDrills $(TESTFLAGS) ./test/compat
 ifeq ($(filter test-race test-long,$(ALL_SUITES)),)
-	$(WITH_POSTGRES) go test -vet=off -count=1 -run ReadsTheBacklog ./outbox ./internal/worker/riverpatch
+	$(WITH_POSTGRES) go test -vet=off -count=1 -run ReadsTheBacklog ./outbox ./app/worker/riverpatch
 endif
 
+# A release is built with the installed Go, whichever version its own Makefile names.
 $(sort $(RELEASE_TREES) $(PREVIOUS_TREE)): $(CACHE)/release-%:
 	@git cat-file -e $* || { echo "Commit $* is missing: run git fetch --unshallow" >&2; exit 1; }
 	rm -rf $@.tmp && mkdir -p $@.tmp
 	git archive $* | tar -x -C $@.tmp
-	$(MAKE) -C $@.tmp build VERSION=$*
+	$(MAKE) -C $@.tmp build VERSION=$* GOTOOLCHAIN=$$(go env GOTOOLCHAIN)
 	mv $@.tmp $@
 
 $(APIDIFF):

@@ -1,6 +1,7 @@
 PREFIX ?= /usr/local
 PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
-NFPM := $(CACHE)/nfpm-v2.45.2/nfpm
+NFPM_VERSION := v2.49.2
+NFPM := $(CACHE)/nfpm-$(NFPM_VERSION)/nfpm
 
 ##@ Package
 
@@ -17,4 +18,4 @@ dist: bin/waybill $(NFPM) ## Build archives, Debian packages and checksums for P
 	cd dist && $$(command -v sha256sum || echo shasum -a 256) waybill_* > SHA256SUMS
 
 $(NFPM):
-	GOBIN=$(@D) go install github.com/goreleaser/nfpm/v2/cmd/nfpm@v2.45.2
+	GOBIN=$(@D) go install github.com/goreleaser/nfpm/v2/cmd/nfpm@$(NFPM_VERSION)

@@ -30,7 +30,7 @@ postgres-faults: test-tools ## Test a full disk (needs root), failing flushes an
 pgbouncer: test-tools c-compiler ## Run the end-to-end and cost tests behind PgBouncer
 	$(GOTEST) -p 1 ./test/e2e ./test/cost $(TESTFLAGS) -args -pooler
 
-test-postgres: $(PG_PREFIX)/bin/postgres ## Run test, test-crash and test-long on another PostgreSQL (PG=14 to 18)
+test-postgres: $(PG_PREFIX)/bin/postgres ## Run test, test-crash and test-long on another PostgreSQL (PG=15 to 18)
 	env -u DATABASE_URL -u WAYBILL_TEST_DATABASE_URL -u INITDB_TEMPLATE WAYBILL_POSTGRES_BIN=$(PG_PREFIX)/bin \
 		$(MAKE) --no-print-directory test $(if $(filter ./...,$(PACKAGES)),test-crash test-long)
 
@@ -50,8 +50,8 @@ bin/bench:
 LINES ?= 200000
 PARCELS ?= 1000000
 bench-reconcile: bin/dev ## Time a first reconciliation, a later night and a close (LINES=200000), and one large night (PARCELS=1000000)
-	$(WITH_POSTGRES) go test -tags size ./internal/cli/reconcile -run '^TestSize$$' -count=1 -v -timeout 60m -args -size.lines=$(LINES)
-	$(WITH_POSTGRES) go test -tags size ./internal/cli/reconcile -run '^TestLargeNight$$' -count=1 -v -timeout 60m -args -size.parcels=$(PARCELS)
+	$(WITH_POSTGRES) go test -tags size ./app/cli/reconcile -run '^TestSize$$' -count=1 -v -timeout 60m -args -size.lines=$(LINES)
+	$(WITH_POSTGRES) go test -tags size ./app/cli/reconcile -run '^TestLargeNight$$' -count=1 -v -timeout 60m -args -size.parcels=$(PARCELS)
 
 OVERLOAD ?= 60s
 overload: ## Offer twice the capacity, then take the carrier down (OVERLOAD=60s)

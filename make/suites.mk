@@ -2,9 +2,9 @@
 
 # The race detector costs six times the CPU time, so it covers only the packages with concurrent code.
 # make chaos applies it to the whole programs.
-CONCURRENT := ./outbox/... ./webhook ./caller ./document/... ./migrations ./reconcile/store \
-	./carrier/internal/... ./carrier/sim/simserver/... ./carrier/usps ./internal/transport/httpapi ./internal/transport/grpcapi ./internal/order/printing \
-	./internal/platform/... ./internal/worker/... ./internal/cli/api ./internal/cli/carriersim ./internal/cli/dev \
+CONCURRENT := ./outbox/... ./webhook ./app/caller ./storage/document/... ./migrations ./reconcile/store \
+	./carrier/internal/... ./simulator/... ./carrier/usps ./app/httpapi ./app/grpcapi ./order/printing \
+	./internal/... ./app/worker/... ./app/cli/api ./app/cli/carriersim ./app/cli/dev \
 	./test/load ./test/pgrig ./test/testdb
 RACE_PACKAGES = $(PACKAGES:./...=$(CONCURRENT))
 
@@ -12,7 +12,7 @@ test-race: test-tools c-compiler ## Run the concurrent packages under the race d
 	CGO_ENABLED=1 GORACE=atexit_sleep_ms=0 $(GOTEST) -race -shuffle=on -parallel=4 $(RACE_PACKAGES) $(TESTFLAGS)
 
 test-crash: test-tools ## Run the short crash matrix
-	$(GOTEST) -tags faultinject -shuffle=on ./test/crash ./internal/platform/fault $(TESTFLAGS)
+	$(GOTEST) -tags faultinject -shuffle=on ./test/crash ./internal/fault $(TESTFLAGS)
 
 LONG := $(shell grep '^Test' test/long-tests.txt | paste -sd '|' -)
 LONG_PACKAGES = $(sort $(dir $(shell grep -rlE --include='*_test.go' '^func ($(LONG))\>' .)))
@@ -50,25 +50,25 @@ test-archive: test-tools seaweed $(DUCKDB) ## Kill the archiver at each step, an
 test-reconcile: test-tools seaweed ## Reconcile files from SFTP, S3 and LibreOffice; import journals into hledger
 	scripts/need /usr/sbin/sshd openssh-server soffice libreoffice-calc-nogui hledger hledger
 	@[ "$$(id -u)" != 0 ] || mkdir -p /run/sshd # sshd needs it when started by root
-	$(GOTEST) -tags integration -run '^TestIntegration' ./internal/cli/reconcile ./test/books $(TESTFLAGS)
+	$(GOTEST) -tags integration -run '^TestIntegration' ./app/cli/reconcile ./test/books $(TESTFLAGS)
 
 # Without a real cluster, the other tests would only repeat make test and make test-long.
 test-kafka: test-tools ## Read the Kafka topic with kcat (KAFKA_BROKERS=HOST:PORT runs every Kafka test on a real cluster)
 	scripts/need kcat kcat
-	$(GOTEST) -tags kcat $(if $(KAFKA_BROKERS),-run Kafka ./internal/platform/kafka ./webhook ./internal/cli/root,-run Kcat) ./test/e2e $(TESTFLAGS)
+	$(GOTEST) -tags kcat $(if $(KAFKA_BROKERS),-run Kafka ./internal/kafka ./webhook ./app/cli/root,-run Kcat) ./test/e2e $(TESTFLAGS)
 
 test-browser: bin/waybill bin/dev ## Test the console and the API reference in headless Chromium (SCREENSHOTS=DIR)
 	scripts/need $(or $(CHROMIUM),chromium) chromium psql postgresql-client
 	cd test/browser && npm ci --engine-strict --no-audit --no-fund --ignore-scripts
 	bin/dev postgres -- node --test --test-reporter=spec --test-concurrency=1 test/browser/*.test.js
 
-test-deploy: build test-tools $(KUBERNETES) $(PROMETHEUS) ## Test the alerts, and the Helm chart on a real kube-apiserver
+test-deploy: build test-tools $(KUBERNETES) $(HELM) $(PROMETHEUS) ## Test the alerts, and the Helm chart on a real kube-apiserver
 	$(PROMETHEUS)/usr/bin/promtool test rules deploy/alerts_test.yml deploy/alerts_outages_test.yml
-	PATH="$(CURDIR)/bin:$(KUBERNETES)/bin:$$PATH" $(GOTEST) -tags helm ./test/helm $(TESTFLAGS)
+	PATH="$(CURDIR)/bin:$(dir $(HELM)):$(KUBERNETES)/bin:$$PATH" $(GOTEST) -tags helm ./test/helm $(TESTFLAGS)
 
-test-install: $(GRPC_TOOLS) ## Install from a clone and the .deb, then run the demo and the manual's examples (Debian)
+test-install: $(GRPCURL) ## Install from a clone and the .deb, then run the demo and the manual's examples (Debian)
 	scripts/need curl curl jq jq openssl openssl python3 python3 zsh zsh
-	PATH="$$PATH:$(GRPC_TOOLS)/bin" go test -tags install -skip= -count=1 -timeout 20m ./test/install $(TESTFLAGS)
+	PATH="$$PATH:$(GRPCURL)/bin" go test -tags install -skip= -count=1 -timeout 20m ./test/install $(TESTFLAGS)
 
 FAULTS ?= 21
 ha: ## Fail over a Patroni cluster under load (Linux; FAULTS=21, or 3 in make test-all)
@@ -82,8 +82,3 @@ day: bin/dev python ## Check every promise over a day in a warehouse (SEED=, BIN
 	$(GOBUILD) -o bin/ ./cmd/carriersim $(if $(filter bin,$(BIN)),./cmd/api ./cmd/worker ./cmd/reconcile)
 	$(WITH_POSTGRES) go test ./test/day -run '^TestDay$$' -count=1 -v -timeout 3h \
 		-args -day.length=$(DAY) -day.seed=$(SEED) -day.bin=$(abspath $(BIN))
-
-# Aliases for existing scripts.
-test-raced: test-race
-test-unraced: test
-test-alone: test test-race test-crash test-long

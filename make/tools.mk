@@ -5,6 +5,10 @@ LINT_VERSION := 2.16.0
 RUFF_VERSION := 0.16.9
 MYPY_VERSION := 2.3.0
 GOTESTSUM_VERSION := v1.13.0
+BUF_VERSION := 1.76.0
+HELM_VERSION := v4.3.3
+KUBERNETES_VERSION := 1.34
+SEAWEED_VERSION := 4.18
 PROTOC_GEN_GO_GRPC_VERSION := v1.6.2
 # Update the vulnerability scanner and its advisories before a release.
 VULN_VERSION := v1.11.0
@@ -13,13 +17,16 @@ VULNDB_VERSION := v0.0.0-20261105234957-e22db6528018
 LINT := $(CACHE)/golangci-lint-$(LINT_VERSION)
 GOTESTSUM := $(CACHE)/gotestsum-$(GOTESTSUM_VERSION)/gotestsum
 VULNDB := $(CACHE)/vulndb-$(VULNDB_VERSION)
-KUBERNETES := $(CACHE)/kubernetes
-GRPC_TOOLS := $(CACHE)/buf-1.66-grpcurl-1.9
+KUBERNETES := $(CACHE)/kubernetes-$(KUBERNETES_VERSION)
+HELM := $(CACHE)/helm-$(HELM_VERSION)/helm
+BUF := $(CACHE)/buf-$(BUF_VERSION)/node_modules/.bin/buf
+GRPCURL := $(CACHE)/grpcurl-1.9
 PROTOC_GEN_GO_GRPC := $(CACHE)/protoc-gen-go-grpc-$(PROTOC_GEN_GO_GRPC_VERSION)/protoc-gen-go-grpc
 PYTHON_LINT := $(CACHE)/ruff-$(RUFF_VERSION)-mypy-$(MYPY_VERSION)
 DUCKDB := $(CACHE)/duckdb-1.5
 PROMETHEUS := $(CACHE)/prometheus
-SEAWEED := $(HOME)/.cache/waybill/seaweedfs
+SEAWEED := $(CACHE)/seaweedfs-$(SEAWEED_VERSION)
+export PATH := $(PATH):$(SEAWEED)/bin
 
 # Under root, Postgres runs as another user, who cannot read root's home directory.
 PG ?= 18
@@ -34,7 +41,7 @@ tools: test-tools $(LINT) ## Install the test runner, the linter, Postgres, PgBo
 	bin/dev tools
 
 seaweed: ## Install SeaweedFS, the S3 server of the tests
-	@command -v weed >/dev/null || test -x $(SEAWEED)/bin/weed || { $(CONDA) $(SEAWEED) seaweedfs=4.18; }
+	@command -v weed >/dev/null || { $(CONDA) $(SEAWEED) seaweedfs=$(SEAWEED_VERSION); }
 
 test-tools: bin/dev $(GOTESTSUM)
 
@@ -61,10 +68,16 @@ $(PG_PREFIX)/bin/postgres:
 	@$(CONDA) $(PG_PREFIX) postgresql=$(PG)
 
 $(KUBERNETES):
-	@$(CONDA) $@ kubernetes-helm=4.2 kubernetes-server=1.34 kubernetes-client=1.34 etcd
+	@$(CONDA) $@ kubernetes-server=$(KUBERNETES_VERSION) kubernetes-client=$(KUBERNETES_VERSION) etcd
 
-$(GRPC_TOOLS):
-	@$(CONDA) $@ buf=1.66 grpcurl=1.9
+$(HELM):
+	GOBIN=$(@D) go install helm.sh/helm/v4/cmd/helm@$(HELM_VERSION)
+
+$(BUF):
+	npm install --prefix $(CACHE)/buf-$(BUF_VERSION) --no-audit --no-fund --ignore-scripts @bufbuild/buf@$(BUF_VERSION)
+
+$(GRPCURL):
+	@$(CONDA) $@ grpcurl=1.9
 
 $(PYTHON_LINT):
 	@$(CONDA) $@ ruff=$(RUFF_VERSION) mypy=$(MYPY_VERSION)

@@ -11,8 +11,8 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"waybill/internal/platform/dbconn"
-	"waybill/internal/platform/loop"
+	"waybill/internal/dbconn"
+	"waybill/internal/loop"
 )
 
 // limits bound a migration's waits for locks. Orders queue behind a statement that waits for one of their tables.

@@ -8,12 +8,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/caller"
+	"waybill/app/caller"
 	"waybill/carrier"
-	"waybill/internal/operations/audit"
-	"waybill/internal/platform/timezone"
-	"waybill/outbox"
+	"waybill/internal/timezone"
+	"waybill/outbox/machine"
+	"waybill/outbox/void"
 	"waybill/reconcile"
+	"waybill/storage/audit"
 	"waybill/test/testdb"
 	"waybill/test/testfile"
 )
@@ -36,13 +37,13 @@ func TestConstantsAreTheSameInSQL(t *testing.T) {
 		fmt.Sprintf("AND o.parcel_no > first_parcel - %d AND", carrier.MaxPieces), // overlapping_intent
 		"void_code = '" + carrier.CodeNothingToRefund + "'",
 		"'waybill', '" + string(audit.Hold) + "'",
-		"end_reason = '" + string(outbox.EndCancelled) + "'",
-		"end_reason IS DISTINCT FROM '" + string(outbox.EndSuperseded) + "'",
+		"end_reason = '" + string(machine.EndCancelled) + "'",
+		"end_reason IS DISTINCT FROM '" + string(machine.EndSuperseded) + "'",
 		array(caller.AllScopes()...),
 		array(carrier.OutOfFunds, carrier.BadCredentials),
-		array(outbox.Pending, outbox.Purchased, outbox.Rejected, outbox.Failed, outbox.InDoubt),
-		array(outbox.SettledByLookup, outbox.SettledByPerson),
-		array(outbox.VoidNone, outbox.VoidRequested, outbox.VoidVoided, outbox.VoidRefused, outbox.VoidInDoubt),
+		array(machine.Pending, machine.Purchased, machine.Rejected, machine.Failed, machine.InDoubt),
+		array(machine.SettledByLookup, machine.SettledByPerson),
+		array(void.None, void.Requested, void.Voided, void.Refused, void.InDoubt),
 		array(reconcile.Error, reconcile.Warning, reconcile.Info),
 		array(reconcile.New, reconcile.Open, reconcile.Acknowledged, reconcile.Disputed, reconcile.CreditedBack, reconcile.Cleared),
 	} {

@@ -8,7 +8,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"waybill/internal/platform/dbconn"
+	"waybill/internal/dbconn"
 )
 
 // lockID is the advisory lock that one migrating process holds, and the others wait for: River's

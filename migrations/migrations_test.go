@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 
-	"waybill/internal/platform/pgcluster"
+	"waybill/internal/pgcluster"
 	"waybill/migrations"
 	"waybill/test/pgrig"
 	"waybill/test/testdb"

@@ -9,7 +9,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"waybill/internal/operations/grants"
+	"waybill/migrations/grants"
 )
 
 // Roles names the existing database role of each program. Empty names are skipped.

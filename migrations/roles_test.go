@@ -39,7 +39,7 @@ func TestGrant(t *testing.T) {
 	// Only functions with the owner's privileges use erased_returns.
 	require.Equal(t, []string{"erased_returns"},
 		testdb.Column[string](t, pool, `SELECT relname::text FROM pg_class WHERE relkind = 'r' AND relnamespace = 'public'::regnamespace AND relacl IS NULL`),
-		"add the new table to internal/operations/grants")
+		"add the new table to migrations/grants")
 
 	const secrets, keys = `SELECT secret FROM webhook_endpoints`, `SELECT secret_hash FROM api_keys`
 	for role, denied := range map[string][]string{

@@ -11,7 +11,7 @@ CREATE TABLE public.schema_migrations (
     applied_at timestamp with time zone DEFAULT now() NOT NULL
 );
 
--- internal/operations/accountid: Every name that a carrier account has had, with the id under which all other tables store it.
+-- storage/accountid: Every name that a carrier account has had, with the id under which all other tables store it.
 CREATE TABLE public.account_names (
     carrier text NOT NULL,
     name text NOT NULL,
@@ -22,7 +22,7 @@ CREATE TABLE public.account_names (
     latest boolean NOT NULL
 );
 
--- internal/operations/archive: What duplicate detection and invoice matching need of an archived order and its label.
+-- storage/archive: What duplicate detection and invoice matching need of an archived order and its label.
 CREATE TABLE public.archived_orders (
     created_at timestamp with time zone NOT NULL,
     order_id bigint,
@@ -132,7 +132,7 @@ CREATE TABLE public.label_intents (
 )
 WITH (fillfactor='50');
 
--- outbox/internal/tracking: What tracking has shown about a label.
+-- outbox/tracking: What tracking has shown about a label.
 CREATE TABLE public.label_tracking (
     label_id uuid NOT NULL,
     carrier text NOT NULL,
@@ -224,7 +224,7 @@ CREATE TABLE public.labels (
     CONSTRAINT labels_voided CHECK (((void_state = 'voided'::text) = (voided_at IS NOT NULL)))
 );
 
--- internal/operations/archive: The rows of manifest_labels for archived labels, packed into arrays.
+-- storage/archive: The rows of manifest_labels for archived labels, packed into arrays.
 CREATE TABLE public.archived_manifest_labels (
     manifest_id uuid NOT NULL,
     caller_id text NOT NULL COLLATE pg_catalog."C",
@@ -235,7 +235,7 @@ CREATE TABLE public.archived_manifest_labels (
 
 ALTER TABLE ONLY public.archived_manifest_labels REPLICA IDENTITY FULL;
 
--- outbox/internal/manifest: The labels that are on a manifest, and those that were left off it.
+-- outbox/manifest: The labels that are on a manifest, and those that were left off it.
 CREATE TABLE public.manifest_labels (
     manifest_id uuid NOT NULL,
     caller_id text NOT NULL COLLATE pg_catalog."C",
@@ -278,7 +278,7 @@ ALTER TABLE public.allocations ALTER COLUMN allocation_id ADD GENERATED ALWAYS A
     CACHE 1
 );
 
--- caller: Each caller's API keys, as hashes with their scopes.
+-- app/caller: Each caller's API keys, as hashes with their scopes.
 CREATE TABLE public.api_keys (
     key_id text NOT NULL,
     caller_id text NOT NULL,
@@ -308,7 +308,7 @@ CREATE TABLE public.applied_credits (
 
 ALTER TABLE ONLY public.applied_credits REPLICA IDENTITY FULL;
 
--- internal/operations/archive: The archive's files, each of which commits with the deletion of its rows from Postgres.
+-- storage/archive: The archive's files, each of which commits with the deletion of its rows from Postgres.
 CREATE TABLE public.archive_files (
     file_id integer NOT NULL,
     dataset text NOT NULL,
@@ -335,7 +335,7 @@ ALTER TABLE public.archive_files ALTER COLUMN file_id ADD GENERATED ALWAYS AS ID
     CACHE 1
 );
 
--- internal/operations/archive: One row that says where the archive is, so that its readers need no setting.
+-- storage/archive: One row that says where the archive is, so that its readers need no setting.
 CREATE TABLE public.archive_state (
     singleton boolean DEFAULT true NOT NULL,
     location text NOT NULL,
@@ -343,13 +343,13 @@ CREATE TABLE public.archive_state (
     CONSTRAINT archive_state_singleton_check CHECK (singleton)
 );
 
--- internal/operations/archive: The accounts that sold archived labels.
+-- storage/archive: The accounts that sold archived labels.
 CREATE TABLE public.archived_accounts (
     carrier text NOT NULL,
     account text NOT NULL
 );
 
--- internal/operations/archive: The archive files that have invoice lines for a tracking number, by its hash.
+-- storage/archive: The archive files that have invoice lines for a tracking number, by its hash.
 CREATE TABLE public.archived_charges (
     key_hash bigint NOT NULL,
     file_id integer NOT NULL
@@ -357,7 +357,7 @@ CREATE TABLE public.archived_charges (
 
 ALTER TABLE ONLY public.archived_charges REPLICA IDENTITY FULL;
 
--- internal/operations/audit: The append-only record of who changed what, and why.
+-- storage/audit: The append-only record of who changed what, and why.
 CREATE TABLE public.audit_log (
     entry_id bigint NOT NULL,
     recorded_at timestamp with time zone DEFAULT now() NOT NULL,
@@ -376,14 +376,14 @@ ALTER TABLE public.audit_log ALTER COLUMN entry_id ADD GENERATED ALWAYS AS IDENT
     CACHE 1
 );
 
--- caller: The applications that may call the API.
+-- app/caller: The applications that may call the API.
 CREATE TABLE public.callers (
     caller_id text NOT NULL,
     created_at timestamp with time zone DEFAULT now() NOT NULL,
     CONSTRAINT callers_caller_id_check CHECK ((caller_id ~ '^[a-z0-9_-]{1,64}$'::text))
 );
 
--- outbox/internal/accountstate: Whether an account is paused, throttled, out of funds or refused by its carrier.
+-- outbox/accountstate: Whether an account is paused, throttled, out of funds or refused by its carrier.
 CREATE TABLE public.carrier_accounts (
     carrier text NOT NULL,
     fault text,
@@ -443,13 +443,13 @@ CREATE UNLOGGED TABLE public.carrier_request_slots (
 );
 ALTER TABLE ONLY public.carrier_request_slots ALTER COLUMN carrier SET STATISTICS 0;
 
--- internal/operations/lineage: One row that survives only a clean restart, so that a crash or a copy can be detected.
+-- storage/lineage: One row that survives only a clean restart, so that a crash or a copy can be detected.
 CREATE UNLOGGED TABLE public.clean_start (
     singleton boolean DEFAULT true NOT NULL,
     CONSTRAINT clean_start_singleton_check CHECK (singleton)
 );
 
--- internal/finance: Each close of a month.
+-- reconcile/books: Each close of a month.
 CREATE TABLE public.month_closes (
     month date NOT NULL,
     actor text NOT NULL,
@@ -462,7 +462,7 @@ CREATE TABLE public.month_closes (
     CONSTRAINT closed_months_month_check CHECK ((EXTRACT(day FROM month) = (1)::numeric))
 );
 
--- internal/finance: Each reopening of a closed month.
+-- reconcile/books: Each reopening of a closed month.
 CREATE TABLE public.month_reopenings (
     month date NOT NULL,
     revision integer NOT NULL,
@@ -473,14 +473,14 @@ CREATE TABLE public.month_reopenings (
     CONSTRAINT month_reopenings_why_check CHECK ((why <> ''::text))
 );
 
--- internal/operations/fleet: Each connector's last valid declaration, so that orders are accepted while it is down.
+-- order/fleet: Each connector's last valid declaration, so that orders are accepted while it is down.
 CREATE TABLE public.connector_declarations (
     fingerprint text NOT NULL,
     declaration bytea NOT NULL,
     changed_at timestamp with time zone DEFAULT now() NOT NULL
 );
 
--- internal/transport/console/session: The sign-ins to the console.
+-- app/console/session: The sign-ins to the console.
 CREATE TABLE public.console_sessions (
     token_hash bytea NOT NULL,
     actor text NOT NULL,
@@ -490,13 +490,13 @@ CREATE TABLE public.console_sessions (
     expires_at timestamp with time zone NOT NULL
 );
 
--- internal/transport/console/session: The forms that have been submitted, so that a double click acts once.
+-- app/console/session: The forms that have been submitted, so that a double click acts once.
 CREATE TABLE public.console_submissions (
     token_hash bytea NOT NULL,
     form_hash bytea NOT NULL
 );
 
--- internal/transport/console/session: An invoice between its preview and its import, kept out of the WAL because it may contain addresses.
+-- app/console/session: An invoice between its preview and its import, kept out of the WAL because it may contain addresses.
 CREATE UNLOGGED TABLE public.console_uploads (
     token_hash bytea NOT NULL,
     upload_id uuid DEFAULT gen_random_uuid() NOT NULL,
@@ -505,7 +505,7 @@ CREATE UNLOGGED TABLE public.console_uploads (
     expires_at timestamp with time zone DEFAULT (now() + '01:00:00'::interval) NOT NULL
 );
 
--- internal/operations/lineage: One row with the server on which workers last saw this database, and whether commits have been lost.
+-- storage/lineage: One row with the server on which workers last saw this database, and whether commits have been lost.
 CREATE TABLE public.database_lineage (
     singleton boolean DEFAULT true NOT NULL,
     identity text DEFAULT ''::text NOT NULL,
@@ -579,7 +579,7 @@ CREATE TABLE public.disputed_charges (
     CONSTRAINT disputed_charges_cents_check CHECK ((cents > 0))
 );
 
--- internal/operations/storage: The objects that are still to be deleted from a document store.
+-- storage/objectstore: The objects that are still to be deleted from a document store.
 CREATE TABLE public.document_deletions (
     object_key text NOT NULL COLLATE pg_catalog."C",
     store_id integer,
@@ -589,7 +589,7 @@ CREATE TABLE public.document_deletions (
     kept_for uuid
 );
 
--- internal/operations/storage: Each object storage location, with this database's proof that it owns the location.
+-- storage/objectstore: Each object storage location, with this database's proof that it owns the location.
 CREATE TABLE public.document_stores (
     store_id integer NOT NULL,
     location text NOT NULL,
@@ -620,7 +620,7 @@ ALTER TABLE public.document_stores ALTER COLUMN store_id ADD GENERATED ALWAYS AS
     CACHE 1
 );
 
--- internal/operations/fleet: The running APIs and workers, with their release and configuration.
+-- order/fleet: The running APIs and workers, with their release and configuration.
 CREATE TABLE public.processes (
     process_id uuid NOT NULL,
     program text NOT NULL,
@@ -636,12 +636,12 @@ CREATE TABLE public.processes (
 )
 WITH (fillfactor='20');
 
--- outbox/internal/maintenance: The erased orders that were returns, which their request no longer says.
+-- outbox/maintenance: The erased orders that were returns, which their request no longer says.
 CREATE TABLE public.erased_returns (
     intent_id uuid NOT NULL
 );
 
--- outbox/internal/maintenance: The orders that are due for erasure.
+-- outbox/maintenance: The orders that are due for erasure.
 CREATE TABLE public.erasure_queue (
     intent_id uuid NOT NULL
 );
@@ -729,7 +729,7 @@ CREATE TABLE public.findings (
     CONSTRAINT findings_state_check CHECK ((state = ANY (ARRAY['new'::text, 'open'::text, 'acknowledged'::text, 'disputed'::text, 'credited'::text, 'cleared'::text])))
 );
 
--- outbox/internal/recovery: Each caller's latest order whose stated time of first sending proved wrong.
+-- outbox/recovery: Each caller's latest order whose stated time of first sending proved wrong.
 CREATE TABLE public.first_sent_conflicts (
     caller_id text NOT NULL,
     intent_id uuid NOT NULL,
@@ -756,19 +756,19 @@ CREATE TABLE public.idempotency_keys (
 )
 WITH (fillfactor='90');
 
--- outbox/internal/recovery: When the caller says that it first sent an order.
+-- outbox/recovery: When the caller says that it first sent an order.
 CREATE TABLE public.intent_first_sent (
     intent_id uuid NOT NULL,
     first_sent_at timestamp with time zone NOT NULL
 );
 
--- outbox/internal/accept: The caller's own keys and values for an order.
+-- outbox/accept: The caller's own keys and values for an order.
 CREATE TABLE public.intent_metadata (
     intent_id uuid NOT NULL,
     metadata json NOT NULL
 );
 
--- outbox/internal/search: The latest search for an order's lost label.
+-- outbox/search: The latest search for an order's lost label.
 CREATE TABLE public.intent_searches (
     intent_id uuid NOT NULL,
     carrier text NOT NULL,
@@ -862,7 +862,7 @@ CREATE TABLE public.invoice_lines (
 
 ALTER TABLE ONLY public.invoice_lines REPLICA IDENTITY FULL;
 
--- internal/finance: The payments of invoices, and their reversals.
+-- reconcile/books: The payments of invoices, and their reversals.
 CREATE TABLE public.invoice_payments (
     payment_id bigint NOT NULL,
     carrier text NOT NULL,
@@ -982,7 +982,7 @@ ALTER TABLE public.invoices ALTER COLUMN invoice_id ADD GENERATED ALWAYS AS IDEN
     CACHE 1
 );
 
--- internal/finance: The journal of each close.
+-- reconcile/books: The journal of each close.
 CREATE TABLE public.month_entries (
     month date NOT NULL,
     entry_no integer NOT NULL,
@@ -1001,7 +1001,7 @@ CREATE TABLE public.month_entries (
     CONSTRAINT journal_entries_cents_check CHECK ((cents <> 0))
 );
 
--- outbox/internal/fetch: The documents of a label that Waybill has not accepted, until its order ends.
+-- outbox/fetch: The documents of a label that Waybill has not accepted, until its order ends.
 CREATE TABLE public.kept_documents (
     intent_id uuid NOT NULL,
     tracking_no text NOT NULL,
@@ -1012,7 +1012,7 @@ CREATE TABLE public.kept_documents (
     content bytea NOT NULL
 );
 
--- outbox/internal/query: The log that changed_from reads, which triggers fill and an ordinary purchase leaves alone.
+-- outbox/query: The log that changed_from reads, which triggers fill and an ordinary purchase leaves alone.
 CREATE TABLE public.label_changes (
     change_id uuid DEFAULT gen_random_uuid() NOT NULL,
     label_id uuid NOT NULL,
@@ -1020,7 +1020,7 @@ CREATE TABLE public.label_changes (
     caller_id text NOT NULL
 );
 
--- document: Each label's printable bytes, or their key in object storage.
+-- storage/document: Each label's printable bytes, or their key in object storage.
 CREATE TABLE public.label_documents (
     label_id uuid NOT NULL,
     format text NOT NULL,
@@ -1033,7 +1033,7 @@ CREATE TABLE public.label_documents (
 );
 ALTER TABLE ONLY public.label_documents ALTER COLUMN content SET STORAGE EXTERNAL;
 
--- document: A label's customs forms, and the documents of its further pieces.
+-- storage/document: A label's customs forms, and the documents of its further pieces.
 CREATE TABLE public.label_forms (
     label_id uuid NOT NULL,
     format text NOT NULL,
@@ -1057,7 +1057,7 @@ CREATE TABLE public.label_pieces (
     CONSTRAINT label_pieces_piece_no_check CHECK ((piece_no > 0))
 );
 
--- internal/order/wave: The labels that have joined a wave, have been printed, or have an acknowledged departure.
+-- order/wave: The labels that have joined a wave, have been printed, or have an acknowledged departure.
 CREATE TABLE public.label_prints (
     label_id uuid NOT NULL,
     wave_no bigint,
@@ -1068,7 +1068,7 @@ CREATE TABLE public.label_prints (
     acknowledged_at timestamp with time zone
 );
 
--- internal/operations/lineage: What each running process remembers about the database, which tells a failover from a restore.
+-- storage/lineage: What each running process remembers about the database, which tells a failover from a restore.
 CREATE TABLE public.lineage_witnesses (
     witness_id uuid NOT NULL,
     beats bigint NOT NULL,
@@ -1082,7 +1082,7 @@ CREATE TABLE public.lineage_witnesses (
 )
 WITH (fillfactor='20');
 
--- outbox/internal/maintenance: One row with the positions of the sweeps for orphaned objects and expired personal data.
+-- outbox/maintenance: One row with the positions of the sweeps for orphaned objects and expired personal data.
 CREATE TABLE public.maintenance_cursors (
     singleton boolean DEFAULT true NOT NULL,
     orphans_after text DEFAULT to_char((now() AT TIME ZONE 'UTC'::text), 'YYYY/MM/DD/HH24/MISS'::text) NOT NULL COLLATE pg_catalog."C",
@@ -1091,7 +1091,7 @@ CREATE TABLE public.maintenance_cursors (
     CONSTRAINT maintenance_cursors_singleton_check CHECK (singleton)
 );
 
--- outbox/internal/manifest: The parts of a manifest that go to a carrier in one request each.
+-- outbox/manifest: The parts of a manifest that go to a carrier in one request each.
 CREATE TABLE public.manifest_batches (
     batch_id uuid NOT NULL,
     manifest_id uuid NOT NULL,
@@ -1124,7 +1124,7 @@ CREATE TABLE public.manifest_batches (
     CONSTRAINT manifest_batches_state_check CHECK ((state = ANY (ARRAY['pending'::text, 'created'::text, 'failed'::text, 'in_doubt'::text])))
 );
 
--- outbox/internal/manifest: A derived table with the numbers of each manifest's labels.
+-- outbox/manifest: A derived table with the numbers of each manifest's labels.
 CREATE TABLE public.manifest_counts (
     manifest_id uuid NOT NULL,
     caller_id text NOT NULL COLLATE pg_catalog."C",
@@ -1136,7 +1136,7 @@ CREATE TABLE public.manifest_counts (
 
 ALTER TABLE ONLY public.manifest_counts REPLICA IDENTITY FULL;
 
--- outbox/internal/manifest: The forms that carriers have returned for manifests.
+-- outbox/manifest: The forms that carriers have returned for manifests.
 CREATE TABLE public.manifest_forms (
     manifest_id uuid NOT NULL,
     form_no integer NOT NULL,
@@ -1151,7 +1151,7 @@ CREATE TABLE public.manifest_forms (
     CONSTRAINT manifest_forms_document_state_check CHECK ((document_state = ANY (ARRAY['stored'::text, 'pending'::text, 'lost'::text, 'expired'::text])))
 );
 
--- outbox/internal/manifest: Each request to hand labels over to carriers.
+-- outbox/manifest: Each request to hand labels over to carriers.
 CREATE TABLE public.manifests (
     manifest_id uuid NOT NULL,
     caller_id text NOT NULL COLLATE pg_catalog."C",
@@ -1161,7 +1161,7 @@ CREATE TABLE public.manifests (
     created_at timestamp with time zone DEFAULT now() NOT NULL
 );
 
--- internal/finance: The amounts of month_entries, divided by invoice and by payment.
+-- reconcile/books: The amounts of month_entries, divided by invoice and by payment.
 CREATE TABLE public.month_details (
     month date NOT NULL,
     entry_no integer NOT NULL,
@@ -1183,12 +1183,12 @@ CREATE TABLE public.month_details (
     CONSTRAINT journal_entries_cents_check CHECK ((cents <> 0))
 );
 
--- internal/operations/storage: The queue of deletions of release 0.2, which its trigger keeps empty.
+-- storage/objectstore: The queue of deletions of release 0.2, which its trigger keeps empty.
 CREATE TABLE public.object_deletions (
     object_key text NOT NULL COLLATE pg_catalog."C"
 );
 
--- internal/records: The console's search index, which it fills in the background.
+-- order/records: The console's search index, which it fills in the background.
 CREATE TABLE public.order_search (
     created_at timestamp with time zone NOT NULL,
     intent_id uuid NOT NULL,
@@ -1202,7 +1202,7 @@ CREATE TABLE public.order_search (
     with_email boolean DEFAULT false NOT NULL
 );
 
--- internal/records: One row with the positions of the search indexer's passes.
+-- order/records: One row with the positions of the search indexer's passes.
 CREATE TABLE public.order_search_progress (
     singleton boolean DEFAULT true NOT NULL,
     indexed_at timestamp with time zone DEFAULT '0001-01-01 00:00:00+00'::timestamp with time zone NOT NULL,
@@ -1215,7 +1215,7 @@ CREATE TABLE public.order_search_progress (
     CONSTRAINT order_search_progress_singleton_check CHECK (singleton)
 );
 
--- internal/records: A derived table with the orders in the console's small views.
+-- order/records: A derived table with the orders in the console's small views.
 CREATE TABLE public.order_views (
     intent_id uuid NOT NULL,
     created_at timestamp with time zone NOT NULL,
@@ -1311,7 +1311,7 @@ CREATE TABLE public.reconcile_runs (
     first_run_at timestamp with time zone DEFAULT now() NOT NULL
 );
 
--- outbox/internal/recovery: Each recovery after a restore, with the time from which commits may be lost.
+-- outbox/recovery: Each recovery after a restore, with the time from which commits may be lost.
 CREATE TABLE public.recoveries (
     recovery_id bigint NOT NULL,
     lost_since timestamp with time zone NOT NULL,
@@ -1338,7 +1338,7 @@ ALTER TABLE public.recoveries ALTER COLUMN recovery_id ADD GENERATED ALWAYS AS I
     CACHE 1
 );
 
--- outbox/internal/recovery: A recovery's lookups of one version of a parcel at one account.
+-- outbox/recovery: A recovery's lookups of one version of a parcel at one account.
 CREATE TABLE public.recovery_checks (
     check_id uuid NOT NULL,
     recovery_id bigint NOT NULL,
@@ -1356,7 +1356,7 @@ CREATE TABLE public.recovery_checks (
     CONSTRAINT recovery_checks_result_check CHECK ((result = ANY (ARRAY['none'::text, 'live'::text, 'voided'::text, 'unknown'::text])))
 );
 
--- outbox/internal/recovery: An operator's declarations that a caller has repeated all of its lost orders.
+-- outbox/recovery: An operator's declarations that a caller has repeated all of its lost orders.
 CREATE TABLE public.recovery_declarations (
     recovery_id bigint NOT NULL,
     caller_id text,
@@ -1366,7 +1366,7 @@ CREATE TABLE public.recovery_declarations (
 
 ALTER TABLE ONLY public.recovery_declarations REPLICA IDENTITY FULL;
 
--- outbox/internal/recovery: The orders for which a recovery has assumed a lost call.
+-- outbox/recovery: The orders for which a recovery has assumed a lost call.
 CREATE TABLE public.recovery_intents (
     intent_id uuid NOT NULL,
     recovery_id bigint NOT NULL,
@@ -1377,7 +1377,7 @@ CREATE TABLE public.recovery_intents (
     CONSTRAINT recovery_intents_stage_check CHECK ((stage = ANY (ARRAY['new'::text, 'planned'::text, 'done'::text])))
 );
 
--- outbox/internal/accountstate: The accounts that no worker serves, and since when.
+-- outbox/accountstate: The accounts that no worker serves, and since when.
 CREATE TABLE public.unserved_accounts (
     carrier text NOT NULL,
     since timestamp with time zone DEFAULT now() NOT NULL,
@@ -1385,7 +1385,7 @@ CREATE TABLE public.unserved_accounts (
     removed boolean DEFAULT false NOT NULL
 );
 
--- outbox/internal/settle: The calls that were closed without proof that they sold nothing, with the search for their label.
+-- outbox/settle: The calls that were closed without proof that they sold nothing, with the search for their label.
 CREATE TABLE public.risked_calls (
     intent_id uuid NOT NULL,
     call_no integer NOT NULL,
@@ -1402,7 +1402,7 @@ CREATE TABLE public.risked_calls (
     accepted_by text DEFAULT 'account'::text NOT NULL
 );
 
--- outbox/internal/settle: The permanent idempotency keys of settlements.
+-- outbox/settle: The permanent idempotency keys of settlements.
 CREATE TABLE public.settlement_keys (
     caller_id text NOT NULL COLLATE pg_catalog."C",
     idem_key text NOT NULL COLLATE pg_catalog."C",
@@ -1427,7 +1427,7 @@ CREATE TABLE public.spend_reservations (
 )
 WITH (autovacuum_vacuum_scale_factor='0', autovacuum_vacuum_threshold='1000');
 
--- internal/platform/derived: The ids for which a derived table may be out of date.
+-- internal/derived: The ids for which a derived table may be out of date.
 CREATE TABLE public.stale_marks (
     id uuid NOT NULL,
     marked_at timestamp with time zone DEFAULT 'infinity'::timestamp with time zone NOT NULL,
@@ -1437,7 +1437,7 @@ WITH (autovacuum_vacuum_scale_factor='0', autovacuum_vacuum_threshold='1000', va
 
 ALTER TABLE ONLY public.stale_marks REPLICA IDENTITY FULL;
 
--- outbox/internal/tracking: The accounts whose labels are tracked, with their progress and budget.
+-- outbox/tracking: The accounts whose labels are tracked, with their progress and budget.
 CREATE TABLE public.tracking_accounts (
     carrier text NOT NULL,
     budget_day date DEFAULT '1970-01-01'::date NOT NULL,
@@ -1452,7 +1452,7 @@ CREATE TABLE public.tracking_accounts (
 )
 WITH (fillfactor='20');
 
--- outbox/internal/manifest: A derived table with the groups of labels that a manifest treats alike.
+-- outbox/manifest: A derived table with the groups of labels that a manifest treats alike.
 CREATE TABLE public.unmanifested_classes (
     class uuid NOT NULL,
     labels bigint NOT NULL,
@@ -1463,7 +1463,7 @@ CREATE TABLE public.unmanifested_classes (
 )
 WITH (fillfactor='50');
 
--- outbox/internal/manifest: A derived table with the labels that are on no manifest yet.
+-- outbox/manifest: A derived table with the labels that are on no manifest yet.
 CREATE TABLE public.unmanifested_labels (
     label_id uuid NOT NULL,
     class uuid NOT NULL,
@@ -1472,7 +1472,7 @@ CREATE TABLE public.unmanifested_labels (
 )
 WITH (autovacuum_vacuum_scale_factor='0.02');
 
--- internal/order/wave: A derived table with the print queue.
+-- order/wave: A derived table with the print queue.
 CREATE TABLE public.unprinted_labels (
     label_id uuid NOT NULL,
     expires_at timestamp with time zone NOT NULL,
@@ -1483,7 +1483,7 @@ CREATE TABLE public.unprinted_labels (
 )
 WITH (autovacuum_vacuum_scale_factor='0.02');
 
--- outbox/internal/accountstate: The recent responses that could not be read, with a redacted excerpt.
+-- outbox/accountstate: The recent responses that could not be read, with a redacted excerpt.
 CREATE TABLE public.unreadable_responses (
     carrier text NOT NULL,
     response_id bigint NOT NULL,
@@ -1504,14 +1504,14 @@ ALTER TABLE public.unreadable_responses ALTER COLUMN response_id ADD GENERATED A
     CACHE 1
 );
 
--- outbox/internal/query: The rejected and failed orders, because an index on their state would prevent heap-only updates.
+-- outbox/query: The rejected and failed orders, because an index on their state would prevent heap-only updates.
 CREATE TABLE public.unsuccessful_intents (
     intent_id uuid NOT NULL,
     created_at timestamp with time zone NOT NULL,
     state text NOT NULL
 );
 
--- internal/order/wave: Each set of labels that a supervisor has taken to print.
+-- order/wave: Each set of labels that a supervisor has taken to print.
 CREATE TABLE public.waves (
     wave_no bigint NOT NULL,
     request_key text NOT NULL,
@@ -1559,7 +1559,7 @@ CREATE TABLE public.webhook_endpoints (
     CONSTRAINT webhook_endpoints_url_check CHECK (((length(url) >= 1) AND (length(url) <= 2000)))
 );
 
--- internal/operations/lineage: A counter for each worker, which goes back if commits are lost.
+-- storage/lineage: A counter for each worker, which goes back if commits are lost.
 CREATE TABLE public.worker_heartbeats (
     worker_id uuid NOT NULL,
     beats bigint NOT NULL,
@@ -2234,10 +2234,10 @@ CREATE INDEX webhook_deliveries_given_up ON public.webhook_deliveries USING btre
 
 CREATE UNIQUE INDEX webhook_endpoints_active ON public.webhook_endpoints USING btree (caller_id, url) WHERE (disabled_at IS NULL);
 
--- internal/contract/shippable: Marks all of a parcel's versions as changed when one is cancelled.
+-- outbox/shippable: Marks all of a parcel's versions as changed when one is cancelled.
 CREATE TRIGGER carrier_calls_cancellation AFTER INSERT ON public.carrier_calls FOR EACH ROW WHEN ((new.outcome = 'cancel_requested'::text)) EXECUTE FUNCTION public.record_parcel_change();
 
--- outbox/internal/maintenance: Enforces that no carrier's text enters the timeline of an erased order.
+-- outbox/maintenance: Enforces that no carrier's text enters the timeline of an erased order.
 CREATE TRIGGER carrier_calls_drop_text BEFORE INSERT ON public.carrier_calls FOR EACH ROW WHEN (((new.carrier_message <> ''::text) AND (new.actor IS NULL))) EXECUTE FUNCTION public.drop_text_of_erased('carrier_message');
 
 -- outbox/internal/dispatch: Covers for release 0.7 during an upgrade, by dating a permit that moves to another account.
@@ -2249,106 +2249,106 @@ CREATE TRIGGER idempotency_keys_gate BEFORE UPDATE OF lease_token ON public.idem
 -- reconcile/store: Enforces that an invoice's lines are deleted with it, in place of a foreign key.
 CREATE TRIGGER invoices_take_their_lines AFTER DELETE ON public.invoices REFERENCING OLD TABLE AS gone FOR EACH STATEMENT EXECUTE FUNCTION public.delete_lines_of_invoices();
 
--- outbox/internal/void: Covers for a call of release 0.1 that is in flight during a direct upgrade, by voiding the label of a cancelled order.
+-- outbox/void: Covers for a call of release 0.1 that is in flight during a direct upgrade, by voiding the label of a cancelled order.
 CREATE CONSTRAINT TRIGGER label_intents_cancelled_purchase AFTER UPDATE OF finished_at ON public.label_intents DEFERRABLE INITIALLY DEFERRED FOR EACH ROW WHEN (((new.state = 'purchased'::text) AND (old.state <> 'purchased'::text) AND (new.cancelled_by IS NOT NULL))) EXECUTE FUNCTION public.void_cancelled_purchase();
 
--- outbox/internal/query: Covers for a call of release 0.1 that is in flight during a direct upgrade, by setting the end_reason that lists need.
+-- outbox/query: Covers for a call of release 0.1 that is in flight during a direct upgrade, by setting the end_reason that lists need.
 CREATE TRIGGER label_intents_end_reason AFTER UPDATE OF finished_at ON public.label_intents FOR EACH ROW WHEN (((new.state = ANY (ARRAY['rejected'::text, 'failed'::text])) AND (new.end_reason IS NULL))) EXECUTE FUNCTION public.default_end_reason();
 
--- outbox/internal/maintenance: Erases an order's personal data in other tables when erased_at is set.
+-- outbox/maintenance: Erases an order's personal data in other tables when erased_at is set.
 CREATE TRIGGER label_intents_erase AFTER UPDATE OF erased_at ON public.label_intents FOR EACH ROW WHEN (((old.erased_at IS NULL) AND (new.erased_at IS NOT NULL))) EXECUTE FUNCTION public.erase_order();
 
--- internal/platform/derived: Marks an order that ends without a label, or changes after its first call or its end.
+-- internal/derived: Marks an order that ends without a label, or changes after its first call or its end.
 CREATE TRIGGER label_intents_mark_changed AFTER UPDATE ON public.label_intents FOR EACH ROW WHEN (((old.finished_at IS NOT NULL) OR (new.end_reason IS NOT NULL) OR ((old.calls > 0) AND (new.finished_at IS NULL) AND ((old.remote_id IS DISTINCT FROM new.remote_id) OR ((old.request)::text IS DISTINCT FROM (new.request)::text))))) EXECUTE FUNCTION public.record_intent_change();
 
--- internal/platform/derived: Marks an order that is deleted.
+-- internal/derived: Marks an order that is deleted.
 CREATE TRIGGER label_intents_mark_deleted AFTER DELETE ON public.label_intents FOR EACH ROW EXECUTE FUNCTION public.record_intent_change();
 
--- internal/platform/derived: Marks an order that has already ended when it is inserted.
+-- internal/derived: Marks an order that has already ended when it is inserted.
 CREATE TRIGGER label_intents_mark_ended AFTER INSERT ON public.label_intents FOR EACH ROW WHEN ((new.end_reason IS NOT NULL)) EXECUTE FUNCTION public.record_intent_change();
 
--- internal/contract/shippable: Marks all of a parcel's versions as changed when a later one is ordered.
+-- outbox/shippable: Marks all of a parcel's versions as changed when a later one is ordered.
 CREATE TRIGGER label_intents_next_version AFTER INSERT ON public.label_intents FOR EACH ROW WHEN ((new.label_version > 1)) EXECUTE FUNCTION public.record_parcel_change();
 
--- outbox/internal/accept: Enforces that no order repeats the key or the parcel of an archived one.
+-- outbox/accept: Enforces that no order repeats the key or the parcel of an archived one.
 CREATE TRIGGER label_intents_not_archived AFTER INSERT ON public.label_intents REFERENCING NEW TABLE AS inserted FOR EACH STATEMENT EXECUTE FUNCTION public.refuse_archived_duplicates();
 
--- outbox/internal/accept: Enforces that no order overlaps another shipment's parcels, by skipping its row as ON CONFLICT DO NOTHING would.
+-- outbox/accept: Enforces that no order overlaps another shipment's parcels, by skipping its row as ON CONFLICT DO NOTHING would.
 CREATE TRIGGER label_intents_overlap BEFORE INSERT ON public.label_intents FOR EACH ROW WHEN (((new.parcel_no > 1) OR (new.label_version > 1) OR (new.pieces > 1))) EXECUTE FUNCTION public.skip_overlapping_intent();
 
--- internal/contract/shippable: Marks all of a parcel's versions as changed when a later one ends.
+-- outbox/shippable: Marks all of a parcel's versions as changed when a later one ends.
 CREATE TRIGGER label_intents_version_ended AFTER UPDATE OF finished_at ON public.label_intents FOR EACH ROW WHEN (((new.label_version > 1) AND (new.finished_at IS NOT NULL))) EXECUTE FUNCTION public.record_parcel_change();
 
--- internal/platform/derived: Marks a label whose print is changed or deleted.
+-- internal/derived: Marks a label whose print is changed or deleted.
 CREATE TRIGGER label_prints_mark_changed AFTER DELETE OR UPDATE ON public.label_prints FOR EACH ROW EXECUTE FUNCTION public.mark_labels('unprinted_labels', 'order_views');
 
--- internal/platform/derived: Marks the labels that join a wave or are printed.
+-- internal/derived: Marks the labels that join a wave or are printed.
 CREATE TRIGGER label_prints_mark_new AFTER INSERT ON public.label_prints REFERENCING NEW TABLE AS changed FOR EACH STATEMENT EXECUTE FUNCTION public.mark_labels('unprinted_labels', 'order_views');
 
--- outbox/internal/query: Marks a label as changed when its tracking status changes.
+-- outbox/query: Marks a label as changed when its tracking status changes.
 CREATE TRIGGER label_tracking_changed AFTER UPDATE ON public.label_tracking FOR EACH ROW WHEN ((((old.state = 'scanned'::text) IS DISTINCT FROM (new.state = 'scanned'::text)) OR (old.status IS DISTINCT FROM new.status))) EXECUTE FUNCTION public.record_label_change();
 
--- internal/platform/derived: Marks a label whose tracking changes its place in the print queue or a view.
+-- internal/derived: Marks a label whose tracking changes its place in the print queue or a view.
 CREATE TRIGGER label_tracking_mark_changed AFTER UPDATE ON public.label_tracking FOR EACH ROW WHEN ((((old.state = 'scanned'::text) <> (new.state = 'scanned'::text)) OR (old.unused <> new.unused) OR (old.stalled <> new.stalled) OR (((old.status = ANY (ARRAY['exception'::text, 'returned'::text])) IS TRUE) <> ((new.status = ANY (ARRAY['exception'::text, 'returned'::text])) IS TRUE)))) EXECUTE FUNCTION public.mark_labels('unprinted_labels', 'order_views');
 
--- internal/platform/derived: Marks a label whose first tracking row already has a result.
+-- internal/derived: Marks a label whose first tracking row already has a result.
 CREATE TRIGGER label_tracking_mark_new AFTER INSERT ON public.label_tracking FOR EACH ROW WHEN ((new.state <> 'unchecked'::text)) EXECUTE FUNCTION public.mark_labels('unprinted_labels', 'order_views');
 
--- internal/records: Marks an order's search text as stale when its label's reference or tracking number changes.
+-- order/records: Marks an order's search text as stale when its label's reference or tracking number changes.
 CREATE TRIGGER labels_clear_search AFTER UPDATE OF custom_reference, tracking_no ON public.labels FOR EACH ROW WHEN (((old.custom_reference <> new.custom_reference) OR (old.tracking_no <> new.tracking_no))) EXECUTE FUNCTION public.clear_order_search();
 
--- outbox/internal/maintenance: Enforces that no carrier's response to a void is stored for an erased order.
+-- outbox/maintenance: Enforces that no carrier's response to a void is stored for an erased order.
 CREATE TRIGGER labels_drop_text BEFORE UPDATE OF void_message ON public.labels FOR EACH ROW WHEN ((new.void_message <> ''::text)) EXECUTE FUNCTION public.drop_text_of_erased('void_message');
 
--- internal/platform/derived: Marks a label when a column changes that the derived tables read.
+-- internal/derived: Marks a label when a column changes that the derived tables read.
 CREATE TRIGGER labels_mark_changed AFTER UPDATE OF caller_id, carrier, account, shop, label_version, pieces, tracking_no, bought_at, discarded, voided_at, replaced_at, released_at ON public.labels FOR EACH ROW EXECUTE FUNCTION public.mark_labels('unprinted_labels', 'unmanifested_labels', 'order_views');
 
--- internal/platform/derived: Marks the labels that are deleted.
+-- internal/derived: Marks the labels that are deleted.
 CREATE TRIGGER labels_mark_deleted AFTER DELETE ON public.labels REFERENCING OLD TABLE AS changed FOR EACH STATEMENT EXECUTE FUNCTION public.mark_labels('unprinted_labels', 'unmanifested_labels');
 
--- internal/platform/derived: Marks a label for the print queue when its document arrives or changes.
+-- internal/derived: Marks a label for the print queue when its document arrives or changes.
 CREATE TRIGGER labels_mark_document AFTER UPDATE OF document_state, label_format ON public.labels FOR EACH ROW EXECUTE FUNCTION public.mark_labels('unprinted_labels');
 
--- internal/platform/derived: Marks new labels for the print queue and End of day.
+-- internal/derived: Marks new labels for the print queue and End of day.
 CREATE TRIGGER labels_mark_new AFTER INSERT ON public.labels REFERENCING NEW TABLE AS changed FOR EACH STATEMENT EXECUTE FUNCTION public.mark_labels('unprinted_labels', 'unmanifested_labels');
 
--- internal/platform/derived: Marks a label that is already held, replaced or being voided when it is inserted.
+-- internal/derived: Marks a label that is already held, replaced or being voided when it is inserted.
 CREATE TRIGGER labels_mark_stopped AFTER INSERT ON public.labels FOR EACH ROW WHEN (((new.void_state <> 'none'::text) OR new.held OR (new.replaced_at IS NOT NULL))) EXECUTE FUNCTION public.mark_labels('order_views');
 
--- internal/contract/shippable: Marks all of a parcel's versions as changed when a label's void, hold or confirmation changes.
+-- outbox/shippable: Marks all of a parcel's versions as changed when a label's void, hold or confirmation changes.
 CREATE TRIGGER labels_parcel_changed AFTER UPDATE OF void_state, held, confirmed_version ON public.labels FOR EACH ROW WHEN ((((old.void_state IS DISTINCT FROM new.void_state) OR (old.held IS DISTINCT FROM new.held)) OR (old.confirmed_version IS DISTINCT FROM new.confirmed_version))) EXECUTE FUNCTION public.record_parcel_change();
 
--- internal/contract/shippable: Passes an operator's hold to the parcel's next label.
+-- outbox/shippable: Passes an operator's hold to the parcel's next label.
 CREATE TRIGGER labels_pass_hold AFTER INSERT OR UPDATE OF discarded ON public.labels FOR EACH ROW WHEN (((new.label_version > 1) AND (new.discarded IS NULL))) EXECUTE FUNCTION public.pass_hold();
 
--- internal/contract/shippable: Passes an operator's hold back to the parcel's earlier live label when the held one is voided.
+-- outbox/shippable: Passes an operator's hold back to the parcel's earlier live label when the held one is voided.
 CREATE TRIGGER labels_return_hold AFTER UPDATE OF void_state ON public.labels FOR EACH ROW WHEN ((new.held AND new.held_by_operator AND (old.void_state = ANY (ARRAY['none'::text, 'refused'::text])) AND (new.void_state <> ALL (ARRAY['none'::text, 'refused'::text])))) EXECUTE FUNCTION public.return_hold();
 
--- outbox/internal/query: Marks a label as changed when its revision rises for another reason than a void or a hold.
+-- outbox/query: Marks a label as changed when its revision rises for another reason than a void or a hold.
 CREATE TRIGGER labels_revised AFTER UPDATE OF revision ON public.labels FOR EACH ROW WHEN (((old.revision <> new.revision) AND ((old.void_state = new.void_state) AND (old.held = new.held)))) EXECUTE FUNCTION public.record_label_change();
 
--- outbox/internal/query: Marks a new label as changed if its bought_at is not the present, so that a poll does not miss it.
+-- outbox/query: Marks a new label as changed if its bought_at is not the present, so that a poll does not miss it.
 CREATE TRIGGER labels_stored_late AFTER INSERT ON public.labels FOR EACH ROW WHEN (((new.learned_by <> 'call'::text) OR (abs(date_part('epoch'::text, (clock_timestamp() - new.bought_at))) > (2)::double precision))) EXECUTE FUNCTION public.record_label_change();
 
--- outbox/internal/query: Enforces that a label's changes are deleted with it, in place of a foreign key.
+-- outbox/query: Enforces that a label's changes are deleted with it, in place of a foreign key.
 CREATE TRIGGER labels_take_their_changes AFTER DELETE ON public.labels REFERENCING OLD TABLE AS gone FOR EACH STATEMENT EXECUTE FUNCTION public.delete_label_changes();
 
--- internal/platform/derived: Marks the counts of the manifests whose labels change.
+-- internal/derived: Marks the counts of the manifests whose labels change.
 CREATE TRIGGER manifest_labels_count_changed AFTER UPDATE ON public.manifest_labels REFERENCING NEW TABLE AS changed FOR EACH STATEMENT EXECUTE FUNCTION public.mark_manifests();
 
--- internal/platform/derived: Marks the counts of the manifests that gain labels.
+-- internal/derived: Marks the counts of the manifests that gain labels.
 CREATE TRIGGER manifest_labels_count_new AFTER INSERT ON public.manifest_labels REFERENCING NEW TABLE AS changed FOR EACH STATEMENT EXECUTE FUNCTION public.mark_manifests();
 
--- internal/platform/derived: Marks a label that is taken off a manifest, or put back.
+-- internal/derived: Marks a label that is taken off a manifest, or put back.
 CREATE TRIGGER manifest_labels_mark_changed AFTER UPDATE ON public.manifest_labels FOR EACH ROW WHEN (((old.left_off IS NULL) <> (new.left_off IS NULL))) EXECUTE FUNCTION public.mark_labels('unmanifested_labels');
 
--- internal/platform/derived: Marks the labels that are added to a manifest.
+-- internal/derived: Marks the labels that are added to a manifest.
 CREATE TRIGGER manifest_labels_mark_new AFTER INSERT ON public.manifest_labels REFERENCING NEW TABLE AS changed FOR EACH STATEMENT EXECUTE FUNCTION public.mark_labels('unmanifested_labels');
 
--- internal/finance: Enforces that a closed month is not closed again, by numbering each close after the last reopening.
+-- reconcile/books: Enforces that a closed month is not closed again, by numbering each close after the last reopening.
 CREATE TRIGGER number_month_close BEFORE INSERT ON public.month_closes FOR EACH ROW EXECUTE FUNCTION public.number_month_close();
 
--- internal/operations/storage: Covers for release 0.2 during a direct upgrade, by moving its deletions to document_deletions.
+-- storage/objectstore: Covers for release 0.2 during a direct upgrade, by moving its deletions to document_deletions.
 CREATE TRIGGER redirect BEFORE INSERT ON public.object_deletions FOR EACH ROW EXECUTE FUNCTION public.redirect_object_deletion();
 
 -- outbox/internal/dispatch: Covers for release 0.7 during an upgrade, by dating a renewed reservation under the account's lock.
@@ -2422,7 +2422,7 @@ ALTER TABLE ONLY public.webhook_endpoints
 
 -- Views
 
--- internal/operations/archive: The identity of every order, archived or not.
+-- storage/archive: The identity of every order, archived or not.
 CREATE VIEW public.all_intents AS
     SELECT intent_id, caller_id, idem_key, order_id, order_text, shop, parcel_no, label_version, pieces, reference, end_reason,
         created_at, finished_at IS NOT NULL AS finished, false AS archived
@@ -2432,7 +2432,7 @@ CREATE VIEW public.all_intents AS
         created_at, true, true
     FROM archived_orders WHERE lost_no = 0;
 
--- internal/operations/archive: What reconciliation needs of every label, archived or not.
+-- storage/archive: What reconciliation needs of every label, archived or not.
 CREATE VIEW public.all_labels AS
     SELECT label_id, intent_id, lost_no, caller_id COLLATE "C", created_by_key COLLATE "C", order_id, order_text, shop, parcel_no, label_version,
         pieces, reference, carrier, account, tracking_no, carrier_label_id, cost_cents, currency, bought_at, voided_at,
@@ -2454,50 +2454,50 @@ CREATE VIEW public.all_labels AS
         (nothing_to_refund OR void_scanned_at = 'infinity') IS TRUE
     FROM archived_orders WHERE label_id IS NOT NULL;
 
--- internal/operations/archive: The labels of every manifest, archived or not.
+-- storage/archive: The labels of every manifest, archived or not.
 CREATE VIEW public.all_manifest_labels AS
     SELECT manifest_id, caller_id, label_id, batch_id, left_off, form_no FROM manifest_labels
     UNION ALL
     SELECT manifest_id, caller_id, unnest(label_ids), batch_id, NULL, form_no FROM archived_manifest_labels;
 
--- internal/finance: The months that are closed now.
+-- reconcile/books: The months that are closed now.
 CREATE VIEW public.closed_months AS
 SELECT month, actor, why, closed_at FROM month_closes c
 WHERE NOT EXISTS (SELECT FROM month_reopenings r WHERE (r.month, r.revision) = (c.month, c.revision));
 
--- internal/operations/fleet: The accounts of the outdated workers that are still running.
+-- order/fleet: The accounts of the outdated workers that are still running.
 CREATE VIEW public.earlier_release_accounts AS
     SELECT carrier, max(seen_at) AS seen_at
     FROM outdated_workers, jsonb_object_keys(accounts) AS carrier
     WHERE seen_at > now() - interval '20 seconds'
     GROUP BY carrier;
 
--- internal/finance: The journals of the months that are closed now.
+-- reconcile/books: The journals of the months that are closed now.
 CREATE VIEW public.journal_entries AS
 SELECT month, entry_no, period, type, carrier, account, shop, currency, debit, credit, debit_code, credit_code, cents FROM month_entries e
 WHERE NOT EXISTS (SELECT FROM month_reopenings r WHERE (r.month, r.revision) = (e.month, e.revision));
 
--- internal/operations/fleet: The processes that have reported in the last 20 seconds, except outdated workers.
+-- order/fleet: The processes that have reported in the last 20 seconds, except outdated workers.
 CREATE VIEW public.live_processes AS
     SELECT * FROM processes
     WHERE seen_at > now() - interval '20 seconds' AND process_id NOT IN (SELECT process_id FROM outdated_workers);
 
--- internal/operations/fleet: The workers that are too old to buy.
+-- order/fleet: The workers that are too old to buy.
 CREATE VIEW public.outdated_workers AS
     SELECT process_id, accounts, seen_at FROM processes WHERE program = 'worker' AND (release IS NULL OR release = '0.6.0');
 
--- outbox/internal/accountstate: The accounts that have had no worker for long enough to count as removed.
+-- outbox/accountstate: The accounts that have had no worker for long enough to count as removed.
 CREATE VIEW public.removed_accounts AS
     SELECT carrier, since FROM unserved_accounts
     WHERE removed AND carrier NOT IN (SELECT carrier FROM served_accounts);
 
--- internal/operations/fleet: The accounts that a running worker has configured.
+-- order/fleet: The accounts that a running worker has configured.
 CREATE VIEW public.served_accounts AS
     SELECT jsonb_object_keys(accounts) AS carrier FROM live_processes WHERE program = 'worker';
 
 -- Functions
 
--- outbox/internal/accept: Finds the archived orders that have a key or a version of a parcel.
+-- outbox/accept: Finds the archived orders that have a key or a version of a parcel.
 CREATE OR REPLACE FUNCTION public.archived_duplicates(caller text, key text, order_number bigint, order_name text, shop_name text, parcel integer, version integer)
  RETURNS TABLE(intent_id uuid, by_key boolean)
  LANGUAGE sql
@@ -2509,7 +2509,7 @@ AS $function$
     WHERE (a.order_id = order_number OR a.order_text = order_name AND a.shop = shop_name) AND a.parcel_no = parcel AND a.label_version = version
 $function$;
 
--- internal/operations/archive: Hashes a tracking number for archived_charges.
+-- storage/archive: Hashes a tracking number for archived_charges.
 CREATE OR REPLACE FUNCTION public.charge_hash(key text)
  RETURNS bigint
  LANGUAGE sql
@@ -2518,7 +2518,7 @@ AS $function$
     SELECT ('x' || encode(substr(sha256(convert_to(key, 'UTF8')), 1, 8), 'hex'))::bit(64)::bigint
 $function$;
 
--- internal/records: Clears the search text of a changed label's order.
+-- order/records: Clears the search text of a changed label's order.
 CREATE OR REPLACE FUNCTION public.clear_order_search()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -2528,7 +2528,7 @@ BEGIN
     RETURN NULL;
 END $function$;
 
--- internal/records: Removes an order's search text, and marks it for indexing.
+-- order/records: Removes an order's search text, and marks it for indexing.
 CREATE OR REPLACE FUNCTION public.clear_search_row(intent uuid)
  RETURNS void
  LANGUAGE plpgsql
@@ -2549,7 +2549,7 @@ BEGIN
 END
 $function$;
 
--- outbox/internal/query: Gives a rejected or failed order an empty end_reason.
+-- outbox/query: Gives a rejected or failed order an empty end_reason.
 CREATE OR REPLACE FUNCTION public.default_end_reason()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -2559,7 +2559,7 @@ BEGIN
     RETURN NULL;
 END $function$;
 
--- outbox/internal/query: Deletes the changes of deleted labels.
+-- outbox/query: Deletes the changes of deleted labels.
 CREATE OR REPLACE FUNCTION public.delete_label_changes()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -2586,14 +2586,14 @@ BEGIN
 END
 $function$;
 
--- internal/operations/storage: Returns the id of the store that an object's key names.
+-- storage/objectstore: Returns the id of the store that an object's key names.
 CREATE OR REPLACE FUNCTION public.document_store_id(object_key text)
  RETURNS integer
  LANGUAGE sql
  IMMUTABLE PARALLEL SAFE
 AS $function$ SELECT substring(object_key FROM '\.s([0-9]{1,9})$')::integer $function$;
 
--- outbox/internal/maintenance: Empties the column that its argument names if the row's order is erased.
+-- outbox/maintenance: Empties the column that its argument names if the row's order is erased.
 CREATE OR REPLACE FUNCTION public.drop_text_of_erased()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -2609,7 +2609,7 @@ BEGIN
     RETURN NEW;
 END $function$;
 
--- outbox/internal/maintenance: Removes an erased order's personal data from the other tables, and keeps its direction and payer.
+-- outbox/maintenance: Removes an erased order's personal data from the other tables, and keeps its direction and payer.
 CREATE OR REPLACE FUNCTION public.erase_order()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -2683,7 +2683,7 @@ BEGIN
     RETURN NULL;
 END $function$;
 
--- internal/contract/shippable: Puts a label on an operator's hold that comes from another version, with an audit entry.
+-- outbox/shippable: Puts a label on an operator's hold that comes from another version, with an audit entry.
 CREATE OR REPLACE FUNCTION public.inherit_hold(label uuid, from_version integer)
  RETURNS void
  LANGUAGE plpgsql
@@ -2702,7 +2702,7 @@ BEGIN
     SELECT 'waybill', 'intent.hold', intent_id::text, 'An operator put version ' || from_version || ' on hold.' FROM inherited;
 END $function$;
 
--- internal/contract/shippable: Reports whether an order is a return, also after its erasure.
+-- outbox/shippable: Reports whether an order is a return, also after its erasure.
 CREATE OR REPLACE FUNCTION public.is_return(intent uuid)
  RETURNS boolean
  LANGUAGE plpgsql
@@ -2717,7 +2717,7 @@ BEGIN
         EXISTS (SELECT FROM erased_returns WHERE intent_id = intent));
 END $function$;
 
--- internal/contract/shippable: Returns the date in a time zone, or in UTC if the zone is unknown.
+-- outbox/shippable: Returns the date in a time zone, or in UTC if the zone is unknown.
 CREATE OR REPLACE FUNCTION public.local_date(moment timestamp with time zone, zone_name text)
  RETURNS text
  LANGUAGE plpgsql
@@ -2729,7 +2729,7 @@ EXCEPTION WHEN invalid_parameter_value THEN
     RETURN to_char(moment AT TIME ZONE 'UTC', 'YYYY-MM-DD');
 END $function$;
 
--- internal/platform/derived: Marks orders and their labels for the derived tables.
+-- internal/derived: Marks orders and their labels for the derived tables.
 CREATE OR REPLACE FUNCTION public.mark_intents(intents uuid[])
  RETURNS void
  LANGUAGE plpgsql
@@ -2741,7 +2741,7 @@ BEGIN
     SELECT label_id, unnest('{unprinted_labels, unmanifested_labels}'::text[]) FROM labels WHERE intent_id = ANY (intents);
 END $function$;
 
--- internal/platform/derived: Marks the changed labels for the derived tables that its arguments name.
+-- internal/derived: Marks the changed labels for the derived tables that its arguments name.
 CREATE OR REPLACE FUNCTION public.mark_labels()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -2757,7 +2757,7 @@ BEGIN
     RETURN NULL;
 END $function$;
 
--- internal/platform/derived: Marks the manifests of the changed rows for manifest_counts.
+-- internal/derived: Marks the manifests of the changed rows for manifest_counts.
 CREATE OR REPLACE FUNCTION public.mark_manifests()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -2769,7 +2769,7 @@ BEGIN
     RETURN NULL;
 END $function$;
 
--- internal/finance: Numbers a close after its month's last reopening.
+-- reconcile/books: Numbers a close after its month's last reopening.
 CREATE OR REPLACE FUNCTION public.number_month_close()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -2780,7 +2780,7 @@ BEGIN
 END
 $function$;
 
--- internal/contract/shippable: Lists a parcel's other versions in the same direction, with their states.
+-- outbox/shippable: Lists a parcel's other versions in the same direction, with their states.
 CREATE OR REPLACE FUNCTION public.other_versions(intent uuid, order_number bigint, order_name text, shop_name text, first_parcel bigint, parcels integer, version integer)
  RETURNS TABLE(intent_id uuid, label_id uuid, label_version integer, parcel_no integer, pieces smallint, state text, held boolean, confirmed boolean)
  LANGUAGE plpgsql
@@ -2820,7 +2820,7 @@ BEGIN
         AND label_version <> version AND state IS NOT NULL AND is_return(intent_id) = is_return(intent);
 END $function$;
 
--- outbox/internal/accept: Returns the order whose parcels a new order would overlap, unless it may replace that order.
+-- outbox/accept: Returns the order whose parcels a new order would overlap, unless it may replace that order.
 CREATE OR REPLACE FUNCTION public.overlapping_intent(caller text, order_number bigint, order_name text, shop_name text, first_parcel bigint, parcels integer, version integer)
  RETURNS uuid
  LANGUAGE plpgsql
@@ -2849,7 +2849,7 @@ BEGIN
     );
 END $function$;
 
--- outbox/internal/accept: Returns the advisory lock that serialises an order's checks for overlap.
+-- outbox/accept: Returns the advisory lock that serialises an order's checks for overlap.
 CREATE OR REPLACE FUNCTION public.parcel_lock(order_number bigint, order_name text)
  RETURNS integer
  LANGUAGE sql
@@ -2858,7 +2858,7 @@ AS $function$
     SELECT hashtext(coalesce(order_name, order_number::text)) & 63
 $function$;
 
--- internal/contract/shippable: Locks a new label's earlier versions, and lets it inherit an operator's hold from them.
+-- outbox/shippable: Locks a new label's earlier versions, and lets it inherit an operator's hold from them.
 CREATE OR REPLACE FUNCTION public.pass_hold()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -2877,7 +2877,7 @@ BEGIN
     RETURN NULL;
 END $function$;
 
--- internal/contract/shippable: Returns the labels that an order takes the place of.
+-- outbox/shippable: Returns the labels that an order takes the place of.
 CREATE OR REPLACE FUNCTION public.previous_labels(intent uuid)
  RETURNS uuid[]
  LANGUAGE plpgsql
@@ -2900,14 +2900,14 @@ BEGIN
     );
 END $function$;
 
--- reconcile/invoice: Returns the form in which invoice, account and tracking numbers are compared.
+-- carrier/invoice: Returns the form in which invoice, account and tracking numbers are compared.
 CREATE OR REPLACE FUNCTION public.reconcile_key(id text)
  RETURNS text
  LANGUAGE sql
  IMMUTABLE PARALLEL SAFE
 AS $function$ SELECT coalesce(nullif(ltrim(upper(replace(replace(replace(replace(id COLLATE "C", '-', ''), ' ', ''), '.', ''), ',', '')), '0'), ''), left(id, 1)) $function$;
 
--- internal/platform/derived: Marks an order for the derived tables, and keeps unsuccessful_intents current.
+-- internal/derived: Marks an order for the derived tables, and keeps unsuccessful_intents current.
 CREATE OR REPLACE FUNCTION public.record_intent_change()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -2926,7 +2926,7 @@ BEGIN
     RETURN NULL;
 END $function$;
 
--- outbox/internal/query: Adds a label to label_changes.
+-- outbox/query: Adds a label to label_changes.
 CREATE OR REPLACE FUNCTION public.record_label_change()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -2938,7 +2938,7 @@ BEGIN
     RETURN NULL;
 END $function$;
 
--- internal/contract/shippable: Adds all of a parcel's labels to label_changes, and marks them for the derived tables.
+-- outbox/shippable: Adds all of a parcel's labels to label_changes, and marks them for the derived tables.
 CREATE OR REPLACE FUNCTION public.record_parcel_change()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -2958,7 +2958,7 @@ BEGIN
     RETURN NULL;
 END $function$;
 
--- internal/operations/storage: Queues a deletion in document_deletions instead of object_deletions.
+-- storage/objectstore: Queues a deletion in document_deletions instead of object_deletions.
 CREATE OR REPLACE FUNCTION public.redirect_object_deletion()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -2970,7 +2970,7 @@ BEGIN
 END
 $function$;
 
--- outbox/internal/accept: Raises a unique violation if a new order repeats an archived one.
+-- outbox/accept: Raises a unique violation if a new order repeats an archived one.
 CREATE OR REPLACE FUNCTION public.refuse_archived_duplicates()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -3004,14 +3004,14 @@ BEGIN
     RETURN NEW;
 END $function$;
 
--- outbox/internal/recovery: Returns the time until which a worker of release 0.4 could buy.
+-- outbox/recovery: Returns the time until which a worker of release 0.4 could buy.
 CREATE OR REPLACE FUNCTION public.release_0_4_retired_at()
  RETURNS timestamp with time zone
  LANGUAGE sql
  STABLE SECURITY DEFINER
 RETURN (SELECT m.applied_at FROM schema_migrations m WHERE (m.version = 75));
 
--- internal/contract/shippable: Lets the parcel's latest live label inherit the hold of a later one that is being voided.
+-- outbox/shippable: Lets the parcel's latest live label inherit the hold of a later one that is being voided.
 CREATE OR REPLACE FUNCTION public.return_hold()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -3026,7 +3026,7 @@ BEGIN
     RETURN NULL;
 END $function$;
 
--- outbox/internal/accept: Skips a new order's row if overlapping_intent finds another order.
+-- outbox/accept: Skips a new order's row if overlapping_intent finds another order.
 CREATE OR REPLACE FUNCTION public.skip_overlapping_intent()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -3046,7 +3046,7 @@ BEGIN
     RETURN NEW;
 END $function$;
 
--- outbox/internal/recovery: Lists the skipped alternatives at which a call of release 0.4 may have been lost in a restore.
+-- outbox/recovery: Lists the skipped alternatives at which a call of release 0.4 may have been lost in a restore.
 CREATE OR REPLACE FUNCTION public.skipped_alternatives_to_check(intent uuid, lost_since timestamp with time zone)
  RETURNS json
  LANGUAGE plpgsql
@@ -3061,7 +3061,7 @@ BEGIN
     );
 END $function$;
 
--- outbox/internal/void: Requests the void of a cancelled order's label.
+-- outbox/void: Requests the void of a cancelled order's label.
 CREATE OR REPLACE FUNCTION public.void_cancelled_purchase()
  RETURNS trigger
  LANGUAGE plpgsql

@@ -9,6 +9,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/accept"
+	"waybill/outbox/machine"
+	"waybill/outbox/problem"
 	"waybill/test/testdb"
 )
 
@@ -21,14 +24,14 @@ func TestAccept(t *testing.T) {
 		t.Parallel()
 		b := setup(t, keyed)
 		_, id := b.accepted()
-		require.Equal(t, row{State: Pending, KeyState: "started", Jobs: 1}, b.row(id))
+		require.Equal(t, row{State: machine.Pending, KeyState: "started", Jobs: 1}, b.row(id))
 	})
 
 	t.Run("SameKeySameBodyIsInProgress", func(t *testing.T) {
 		t.Parallel()
 		b := setup(t, keyed)
 		s, id := b.accepted()
-		require.Equal(t, Answer{Kind: InProgress, IntentID: id}, b.accept(s))
+		require.Equal(t, accept.Answer{Kind: accept.InProgress, IntentID: id}, b.accept(s))
 		require.Equal(t, 1, b.row(id).Jobs)
 	})
 
@@ -36,9 +39,9 @@ func TestAccept(t *testing.T) {
 		t.Parallel()
 		b := setup(t, keyed)
 		s, id := b.accepted()
-		require.Equal(t, Answer{Kind: KeyReused, IntentID: id}, b.accept(withBody(s, "another")))
+		require.Equal(t, accept.Answer{Kind: accept.KeyReused, IntentID: id}, b.accept(withBody(s, "another")))
 		b.workUntilSettled(id)
-		require.Equal(t, Answer{Kind: KeyReused, IntentID: id}, b.accept(withBody(s, "another")))
+		require.Equal(t, accept.Answer{Kind: accept.KeyReused, IntentID: id}, b.accept(withBody(s, "another")))
 	})
 
 	t.Run("AnotherKeyForTheParcelIsRefusedAndLeavesNothing", func(t *testing.T) {
@@ -47,10 +50,10 @@ func TestAccept(t *testing.T) {
 		s, id := b.accepted()
 		other := s
 		other.Key += ":again"
-		require.Equal(t, Answer{Kind: ParcelLabelled, IntentID: id}, b.accept(withBody(other, "another")))
+		require.Equal(t, accept.Answer{Kind: accept.ParcelLabelled, IntentID: id}, b.accept(withBody(other, "another")))
 		foreign := other
 		foreign.CallerID = "returns"
-		require.Equal(t, Answer{Kind: ParcelLabelled}, b.accept(foreign))
+		require.Equal(t, accept.Answer{Kind: accept.ParcelLabelled}, b.accept(foreign))
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM idempotency_keys`))
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM label_intents`))
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM river_job`))
@@ -63,10 +66,10 @@ func TestAccept(t *testing.T) {
 		s, id := b.accepted()
 		other := s
 		other.Key += ":again"
-		require.Equal(t, Answer{Kind: InProgress, IntentID: id, OtherKey: true}, b.accept(other))
+		require.Equal(t, accept.Answer{Kind: accept.InProgress, IntentID: id, OtherKey: true}, b.accept(other))
 		b.workUntilSettled(id)
 		first, again := b.accept(s), b.accept(other)
-		require.Equal(t, Final, again.Kind)
+		require.Equal(t, accept.Final, again.Kind)
 		require.Equal(t, first.Body, again.Body)
 		require.True(t, again.OtherKey)
 	})
@@ -78,7 +81,7 @@ func TestAccept(t *testing.T) {
 		other := submission()
 		other.CallerID, other.Key = "returns", s.Key
 		a := b.accept(other)
-		require.Equal(t, Accepted, a.Kind)
+		require.Equal(t, accept.Accepted, a.Kind)
 		b.workUntilSettled(id)
 		b.workUntilSettled(a.IntentID)
 		require.Equal(t, 2, b.carrier.charges())
@@ -90,17 +93,17 @@ func TestAcceptConcurrently(t *testing.T) {
 	t.Parallel()
 
 	// each submits all at once, over two processes, and collects the answers.
-	each := func(t *testing.T, submissions []Submission) (*testBundle, []Answer) {
+	each := func(t *testing.T, submissions []accept.Submission) (*testBundle, []accept.Answer) {
 		t.Helper()
 		b := setup(t, keyed)
 		second := setupOn(t, b.db, b.carrier)
-		answers := make([]Answer, len(submissions))
+		answers := make([]accept.Answer, len(submissions))
 		var wg sync.WaitGroup
 		for i, s := range submissions {
 			box := []*Outbox{b.box, second.box}[i%2]
 			wg.Go(func() {
 				var err error
-				answers[i], err = box.Accept(t.Context(), s)
+				answers[i], err = box.Orders.Accept(t.Context(), s)
 				require.NoError(t, err)
 			})
 		}
@@ -108,8 +111,8 @@ func TestAcceptConcurrently(t *testing.T) {
 		return b, answers
 	}
 
-	tally := func(answers []Answer) map[AnswerKind]int {
-		n := map[AnswerKind]int{}
+	tally := func(answers []accept.Answer) map[accept.AnswerKind]int {
+		n := map[accept.AnswerKind]int{}
 		for _, a := range answers {
 			n[a.Kind]++
 		}
@@ -119,12 +122,12 @@ func TestAcceptConcurrently(t *testing.T) {
 	t.Run("OneKeySixtyFourTimesIsOneIntent", func(t *testing.T) {
 		t.Parallel()
 		s := submission()
-		submissions := make([]Submission, 64)
+		submissions := make([]accept.Submission, 64)
 		for i := range submissions {
 			submissions[i] = s
 		}
 		b, answers := each(t, submissions)
-		require.Equal(t, map[AnswerKind]int{Accepted: 1, InProgress: 63}, tally(answers))
+		require.Equal(t, map[accept.AnswerKind]int{accept.Accepted: 1, accept.InProgress: 63}, tally(answers))
 		for _, a := range answers {
 			require.Equal(t, answers[0].IntentID, a.IntentID)
 		}
@@ -134,13 +137,13 @@ func TestAcceptConcurrently(t *testing.T) {
 	t.Run("SixtyFourKeysForOneParcelAreOneIntent", func(t *testing.T) {
 		t.Parallel()
 		s := submission()
-		submissions := make([]Submission, 64)
+		submissions := make([]accept.Submission, 64)
 		for i := range submissions {
 			submissions[i] = withBody(s, "body "+itoa(int64(i)))
 			submissions[i].Key += ":" + itoa(int64(i))
 		}
 		b, answers := each(t, submissions)
-		require.Equal(t, map[AnswerKind]int{Accepted: 1, ParcelLabelled: 63}, tally(answers))
+		require.Equal(t, map[accept.AnswerKind]int{accept.Accepted: 1, accept.ParcelLabelled: 63}, tally(answers))
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM idempotency_keys`))
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM label_intents`))
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM river_job`))
@@ -150,7 +153,7 @@ func TestAcceptConcurrently(t *testing.T) {
 	t.Run("OppositeOrdersDoNotDeadlock", func(t *testing.T) {
 		t.Parallel()
 		const n = 200
-		var submissions []Submission
+		var submissions []accept.Submission
 		for range n {
 			submissions = append(submissions, submission())
 		}
@@ -160,7 +163,7 @@ func TestAcceptConcurrently(t *testing.T) {
 			submissions = append(submissions, s)
 		}
 		b, answers := each(t, submissions)
-		require.Equal(t, map[AnswerKind]int{Accepted: n, ParcelLabelled: n}, tally(answers))
+		require.Equal(t, map[accept.AnswerKind]int{accept.Accepted: n, accept.ParcelLabelled: n}, tally(answers))
 		require.Equal(t, 0, b.count(`SELECT deadlocks FROM pg_stat_database WHERE datname = current_database()`))
 	})
 }
@@ -185,7 +188,7 @@ func TestAcceptBatch(t *testing.T) {
 			if i == 17 {
 				s = poison
 			}
-			wg.Go(func() { _, errs[i] = b.box.Accept(t.Context(), s) })
+			wg.Go(func() { _, errs[i] = b.box.Orders.Accept(t.Context(), s) })
 		}
 		wg.Wait()
 		for i, err := range errs {
@@ -214,14 +217,14 @@ func TestAcceptRefuses(t *testing.T) {
 		for range 2 {
 			s := submission()
 			wg.Go(func() {
-				_, err := b.box.Accept(t.Context(), s)
+				_, err := b.box.Orders.Accept(t.Context(), s)
 				require.NoError(t, err)
 			})
 			b.awaitLock()
 		}
-		require.Eventually(t, func() bool { return b.box.accept.QueueDepth() == 1 }, 10*time.Second, time.Millisecond)
-		_, err := b.box.Accept(t.Context(), submission())
-		require.ErrorIs(t, err, ErrOverloaded)
+		require.Eventually(t, func() bool { return b.box.Orders.QueueDepth() == 1 }, 10*time.Second, time.Millisecond)
+		_, err := b.box.Orders.Accept(t.Context(), submission())
+		require.ErrorIs(t, err, accept.ErrOverloaded)
 		require.NoError(t, tx.Rollback(t.Context()))
 		wg.Wait()
 		require.Equal(t, 2, b.count(`SELECT count(*) FROM label_intents`))
@@ -235,14 +238,14 @@ func TestAcceptRefuses(t *testing.T) {
 		ctx, leave := context.WithCancel(t.Context())
 		s := submission()
 		gone := make(chan error, 1)
-		go func() { _, err := b.box.Accept(ctx, s); gone <- err }()
+		go func() { _, err := b.box.Orders.Accept(ctx, s); gone <- err }()
 		b.awaitLock()
 		leave()
 		require.ErrorIs(t, <-gone, context.Canceled)
 		require.NoError(t, tx.Rollback(t.Context()))
 		// The repeat may overtake the first in another flusher: one of them is the intent.
-		require.Contains(t, []AnswerKind{Accepted, InProgress}, b.accept(s).Kind)
-		require.Equal(t, InProgress, b.accept(s).Kind)
+		require.Contains(t, []accept.AnswerKind{accept.Accepted, accept.InProgress}, b.accept(s).Kind)
+		require.Equal(t, accept.InProgress, b.accept(s).Kind)
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM label_intents`))
 	})
 }
@@ -254,14 +257,14 @@ func TestAcceptGivesItsPlaceBack(t *testing.T) {
 	requireFree := func() {
 		t.Helper()
 		require.Eventually(t, func() bool {
-			underWay, _ := b.box.accept.Admission.Occupancy()
+			underWay, _ := b.box.Orders.Admission.Occupancy()
 			return underWay == 0
 		}, 10*time.Second, time.Millisecond)
 	}
 	s := submission()
-	require.Equal(t, Accepted, b.accept(s).Kind)
+	require.Equal(t, accept.Accepted, b.accept(s).Kind)
 	requireFree()
-	require.Equal(t, InProgress, b.accept(s).Kind)
+	require.Equal(t, accept.InProgress, b.accept(s).Kind)
 	requireFree()
 
 	// These bytes are invalid in a text column, so the batch fails, is split, and fails again.
@@ -270,17 +273,17 @@ func TestAcceptGivesItsPlaceBack(t *testing.T) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		_, err := b.box.Accept(t.Context(), poison)
+		_, err := b.box.Orders.Accept(t.Context(), poison)
 		if err == nil {
 			t.Error("what cannot be stored was accepted")
 		}
 	}()
-	require.Equal(t, Accepted, b.accept(submission()).Kind)
+	require.Equal(t, accept.Accepted, b.accept(submission()).Kind)
 	<-done
 	requireFree()
 
 	require.NoError(t, b.box.Close(t.Context()))
-	_, err := b.box.Accept(t.Context(), submission())
-	require.ErrorIs(t, err, ErrUnavailable)
+	_, err := b.box.Orders.Accept(t.Context(), submission())
+	require.ErrorIs(t, err, problem.ErrUnavailable)
 	requireFree()
 }

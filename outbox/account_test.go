@@ -7,14 +7,16 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/accountstate"
+	"waybill/outbox/machine"
 )
 
 func TestAccountFaultHoldsEveryWorker(t *testing.T) {
 	t.Parallel()
-	for want, answer := range map[AccountState]carrier.Result{
-		AccountOutOfFunds:     {AccountFault: carrier.OutOfFunds},
-		AccountBadCredentials: {AccountFault: carrier.BadCredentials},
-		AccountThrottled:      {AccountFault: carrier.Throttled, RetryAfter: 10 * time.Minute},
+	for want, answer := range map[accountstate.State]carrier.Result{
+		accountstate.OutOfFunds:     {AccountFault: carrier.OutOfFunds},
+		accountstate.BadCredentials: {AccountFault: carrier.BadCredentials},
+		accountstate.Throttled:      {AccountFault: carrier.Throttled, RetryAfter: 10 * time.Minute},
 	} {
 		t.Run(string(want), func(t *testing.T) {
 			t.Parallel()
@@ -33,8 +35,8 @@ func TestAccountFaultHoldsEveryWorker(t *testing.T) {
 			require.Zero(t, b.row(second).Attempts)
 			require.Equal(t, want, b.intent(second).Hold)
 			require.Equal(t, want, b.accept(s).Hold)
-			require.NoError(t, b.box.Gauge(t.Context()))
-			require.InDelta(t, 1, value(b.box.cfg.Metrics.gauges.AccountState.WithLabelValues("sim", string(want))), 0)
+			require.NoError(t, b.box.Maintenance.Gauge(t.Context()))
+			require.InDelta(t, 1, value(b.box.cfg.Metrics.maintenance.AccountState.WithLabelValues("sim", string(want))), 0)
 
 			b.age(first, time.Hour)
 			require.NoError(t, other.work(second))
@@ -54,13 +56,13 @@ func TestUnreadableSuccessesPauseTheAccount(t *testing.T) {
 	_, id := b.accepted()
 	b.age(id, time.Hour)
 	requireSnooze(t, b.work(id))
-	require.Equal(t, AccountPaused, b.intent(id).Hold)
-	records, err := b.box.Accounts().UnreadableResponses(t.Context(), "sim", 10)
+	require.Equal(t, accountstate.Paused, b.intent(id).Hold)
+	records, err := b.box.Accounts.UnreadableResponses(t.Context(), "sim", 10)
 	require.NoError(t, err)
 	require.Len(t, records, 3)
 	require.LessOrEqual(t, len(records[0].Excerpt), carrier.MaxExcerpt)
 	for range 2 {
-		require.NoError(t, b.box.Accounts().Resume(t.Context(), "sim", "ops", "adapter fixed"))
+		require.NoError(t, b.box.Accounts.Resume(t.Context(), "sim", "ops", "adapter fixed"))
 	}
 	require.NoError(t, b.work(id))
 	require.Equal(t, 2, b.count(`SELECT count(*) FROM audit_log`))
@@ -74,11 +76,11 @@ func TestPausedAccountLooksUpButDoesNotBuy(t *testing.T) {
 	b.carrier.will(reply{charge: true, answer: unknown}, reply{answer: unknown})
 	b.workOn(sold, 1)
 	b.workOn(unsold, 1)
-	require.NoError(t, b.box.Accounts().Pause(t.Context(), "sim", "ops", "test"))
+	require.NoError(t, b.box.Accounts.Pause(t.Context(), "sim", "ops", "test"))
 	b.workOn(sold, 8)
 	b.workOn(unsold, 8)
-	require.Equal(t, Purchased, b.row(sold).State)
-	require.Equal(t, Pending, b.row(unsold).State)
+	require.Equal(t, machine.Purchased, b.row(sold).State)
+	require.Equal(t, machine.Pending, b.row(unsold).State)
 	require.Equal(t, 2, b.carrier.callCount())
 }
 
@@ -95,7 +97,7 @@ func TestOrderThatCausesAnAccountFault(t *testing.T) {
 					b.age(other, time.Hour)
 					require.NoError(t, b.work(other))
 				} else {
-					require.NoError(t, b.box.Accounts().Resume(t.Context(), "sim", "ops", "retry"))
+					require.NoError(t, b.box.Accounts.Resume(t.Context(), "sim", "ops", "retry"))
 				}
 				b.exec(`UPDATE label_intents SET not_before = NULL`)
 				b.carrier.will(reply{answer: carrier.Result{
@@ -105,9 +107,9 @@ func TestOrderThatCausesAnAccountFault(t *testing.T) {
 					requireSnooze(t, err)
 				}
 			}
-			want, faulty := Pending, 1
+			want, faulty := machine.Pending, 1
 			if othersSucceed {
-				want, faulty = Rejected, 0
+				want, faulty = machine.Rejected, 0
 			}
 			require.Equal(t, want, b.row(id).State)
 			require.Equal(t, faulty, b.count(`SELECT count(*) FROM carrier_accounts WHERE fault IS NOT NULL`))

@@ -9,7 +9,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/outbox/internal/query"
+	"waybill/outbox/machine"
+	"waybill/outbox/purchase"
+	"waybill/outbox/query"
 )
 
 // cachingCarrier returns the same slice from every lookup.
@@ -47,9 +49,9 @@ func TestAdapterResultsAreNotModified(t *testing.T) {
 		second.ID, second.TrackingNo, second.Reference = "L1", "T1", query.Reference(s.Parcel)
 		want := []carrier.Label{*dearLabel(), second}
 		c := cachingCarrier{b.carrier, slices.Clone(want)}
-		b.buyer.worker.Accounts["sim"] = Account{Carrier: c, Timeout: 20 * time.Second}
+		b.buyer.Accounts["sim"] = purchase.Account{Carrier: c, Timeout: 20 * time.Second}
 		b.workUntilSettled(id)
-		require.Equal(t, Purchased, b.row(id).State)
+		require.Equal(t, machine.Purchased, b.row(id).State)
 		require.Equal(t, want, c.cached)
 	})
 }

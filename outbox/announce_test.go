@@ -3,11 +3,13 @@ package outbox
 import (
 	"strings"
 	"testing"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/machine"
+	"waybill/outbox/settle"
 	"waybill/test/testdb"
 )
 
@@ -67,8 +69,8 @@ func TestEveryEndIsAnnounced(t *testing.T) {
 		_, id := b.accepted()
 		b.workUntilSettled(id)
 		require.Equal(t, []string{"intent.in_doubt"}, b.announced(endpoint))
-		require.NoError(t, b.box.Settle(t.Context(), Settlement{
-			IntentID: id, Verdict: VerdictGiveUp, Actor: "ops", Why: "the invoice of the day",
+		require.NoError(t, settleWithoutKey(t.Context(), b.box, settle.Settlement{
+			IntentID: id, Verdict: settle.GiveUp, Actor: "ops", Why: "the invoice of the day",
 		}))
 		require.Equal(t, []string{"intent.in_doubt", "intent.failed"}, b.announced(endpoint))
 	})
@@ -81,7 +83,7 @@ func TestEveryEndIsAnnounced(t *testing.T) {
 		b.claimed(id)
 		b.expireLease(id)
 		require.NoError(t, b.work(id))
-		require.Equal(t, InDoubt, b.row(id).State)
+		require.Equal(t, machine.InDoubt, b.row(id).State)
 		require.Equal(t, []string{"intent.in_doubt"}, b.announced(endpoint))
 	})
 
@@ -92,7 +94,7 @@ func TestEveryEndIsAnnounced(t *testing.T) {
 		b.carrier.will(reply{charge: true, answer: unknown})
 		_, id := b.accepted()
 		require.Error(t, b.work(id))
-		require.Equal(t, InDoubt, b.row(id).State)
+		require.Equal(t, machine.InDoubt, b.row(id).State)
 		require.Empty(t, b.announced(endpoint))
 		b.workUntilSettled(id)
 		require.Equal(t, []string{"intent.purchased"}, b.announced(endpoint))
@@ -144,7 +146,7 @@ func TestWhoDoesNotListenPaysNothing(t *testing.T) {
 	b := setupOn(t, db, newFakeCarrier(t, keyed))
 	b.listen("returns")
 	id := b.attempted()
-	require.Equal(t, Purchased, b.row(id).State)
+	require.Equal(t, machine.Purchased, b.row(id).State)
 	asked := 0
 	for _, s := range ear.heard() {
 		if strings.Contains(s.sql, "webhook_") && !strings.Contains(s.sql, "INSERT INTO webhook_endpoints") {
@@ -164,7 +166,7 @@ func TestRingForEvents(t *testing.T) {
 	b.attempted()
 	rings := func() int {
 		b.exec(`DELETE FROM river_job`)
-		require.NoError(t, b.box.RequeueEvents(t.Context()))
+		require.NoError(t, b.box.Maintenance.RequeueEvents(t.Context()))
 		return b.count(bells, endpoint)
 	}
 	require.Equal(t, 1, rings())

@@ -10,16 +10,24 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/internal/operations/archive"
-	"waybill/internal/operations/archive/archiver"
-	"waybill/internal/operations/archive/archivetest"
 	"waybill/migrations"
+	"waybill/outbox/accept"
+	"waybill/outbox/fetch"
+	"waybill/outbox/machine"
+	"waybill/outbox/problem"
+	"waybill/outbox/query"
+	"waybill/outbox/revise"
+	"waybill/outbox/settle"
+	"waybill/outbox/void"
+	"waybill/storage/archive"
+	"waybill/storage/archive/archiver"
+	"waybill/storage/archive/archivetest"
 	"waybill/test/testdb"
 )
 
@@ -42,7 +50,7 @@ func (b *testBundle) archiveAll() string {
 }
 
 // views returns everything that a caller can read of an order.
-func (b *testBundle) views(s Submission) (all []any) {
+func (b *testBundle) views(s accept.Submission) (all []any) {
 	b.t.Helper()
 	ctx := b.t.Context()
 	add := func(v any, err error) {
@@ -50,35 +58,35 @@ func (b *testBundle) views(s Submission) (all []any) {
 		require.NoError(b.t, err)
 		all = append(all, v)
 	}
-	for _, again := range []Submission{s, withBody(s, "other"), {CallerID: s.CallerID, Key: "other-key", Parcel: s.Parcel, Shipment: s.Shipment, Fingerprint: s.Fingerprint}} {
-		add(b.box.Accept(ctx, again))
+	for _, again := range []accept.Submission{s, withBody(s, "other"), {CallerID: s.CallerID, Key: "other-key", Parcel: s.Parcel, Shipment: s.Shipment, Fingerprint: s.Fingerprint}} {
+		add(b.box.Orders.Accept(ctx, again))
 		again.CallerID = "stranger"
-		add(b.box.Accept(ctx, again))
+		add(b.box.Orders.Accept(ctx, again))
 	}
-	add(b.box.Lookup(ctx, s.CallerID, s.Key, &s.Fingerprint))
+	add(b.box.Orders.Lookup(ctx, s))
 	i, err := b.box.IntentByKey(ctx, s.CallerID, s.Key)
 	add(i, err)
 	add(b.box.Intent(ctx, s.CallerID, i.ID))
 	add(b.box.Timeline(ctx, s.CallerID, i.ID))
 	_, err = b.box.Intent(ctx, "stranger", i.ID)
-	require.ErrorIs(b.t, err, ErrNotFound)
-	intents, _, err := b.box.Intents(ctx, s.CallerID, IntentFilter{Shop: s.Parcel.Shop, Order: s.Parcel.Order()}, Page{Limit: 10})
+	require.ErrorIs(b.t, err, problem.ErrNotFound)
+	intents, _, err := b.box.Intents(ctx, s.CallerID, query.IntentFilter{Shop: s.Parcel.Shop, Order: s.Parcel.Order()}, query.Page{Limit: 10})
 	add(intents, err)
-	labels, _, err := b.box.Labels(ctx, s.CallerID, LabelFilter{Shop: s.Parcel.Shop, Order: s.Parcel.Order()}, Page{Limit: 10})
+	labels, _, err := b.box.Labels(ctx, s.CallerID, query.LabelFilter{Shop: s.Parcel.Shop, Order: s.Parcel.Order()}, query.Page{Limit: 10})
 	add(labels, err)
 	for _, id := range []uuid.UUID{i.LabelID, i.DiscardedLabelID} {
-		if id == uuid.Nil {
+		if id == uuid.Nil() {
 			continue
 		}
 		l, err := b.box.Label(ctx, s.CallerID, id)
 		add(string(l.EncodeCurrent()), err)
 		for _, number := range append(l.Pieces.Numbers(), l.TrackingNo) {
-			labels, _, err = b.box.Labels(ctx, s.CallerID, LabelFilter{TrackingNo: number}, Page{Limit: 10})
+			labels, _, err = b.box.Labels(ctx, s.CallerID, query.LabelFilter{TrackingNo: number}, query.Page{Limit: 10})
 			add(labels, err)
 		}
-		require.ErrorIs(b.t, b.documentError(id), ErrDocumentExpired)
+		require.ErrorIs(b.t, b.documentError(id), fetch.ErrExpired)
 		_, err = b.box.Label(ctx, "stranger", id)
-		require.ErrorIs(b.t, err, ErrNotFound)
+		require.ErrorIs(b.t, err, problem.ErrNotFound)
 	}
 	return all
 }
@@ -86,28 +94,28 @@ func (b *testBundle) views(s Submission) (all []any) {
 func TestArchivedOrdersReadAsBefore(t *testing.T) {
 	t.Parallel()
 	m := setupManifests(t, carrier.ManifestRules{})
-	var subs []Submission
-	order := func(change func(*Submission)) Submission {
+	var subs []accept.Submission
+	order := func(change func(*accept.Submission)) accept.Submission {
 		s := submission()
 		change(&s)
 		subs = append(subs, s)
 		return s
 	}
-	plain := order(func(s *Submission) { s.Shipment.ShipDate = m.date })
+	plain := order(func(s *accept.Submission) { s.Shipment.ShipDate = m.date })
 	manifested := m.buyShipment(plain)
 	made := m.finish(m.create(manifested))
 	m.exec(`INSERT INTO label_tracking (label_id, carrier, caller_id, ship_date, ships_at, rank, state, checked_at, scanned_at, scan_recorded_at)
 		VALUES ($1, 'sim', 'fulfilment', now(), now(), 1, 'scanned', now(), now(), now())`, manifested.ID)
-	m.buyShipment(order(func(s *Submission) { s.Parcel = s.Parcel.WithOrder("eu", "#1001", true) }))
-	m.buyShipment(order(func(s *Submission) { *s = ofParcels(*s, 1, 3, 1) }))
-	voided := m.buyShipment(order(func(*Submission) {}))
-	m.change(voided, Change{Held: new(true), Note: new("for Ada Byron"), WeightG: new(int64(7))})
+	m.buyShipment(order(func(s *accept.Submission) { s.Parcel = s.Parcel.WithOrder("eu", "#1001", true) }))
+	m.buyShipment(order(func(s *accept.Submission) { *s = ofParcels(*s, 1, 3, 1) }))
+	voided := m.buyShipment(order(func(*accept.Submission) {}))
+	m.change(voided, revise.Change{Held: new(true), Note: new("for Ada Byron"), WeightG: new(int64(7))})
 	m.markVoided(voided)
 	m.carrier.will(reply{answer: carrier.Result{Outcome: carrier.Rejected, Code: "bad_address", Message: "no such street"}})
-	m.workUntilSettled(m.accept(order(func(*Submission) {})).IntentID)
+	m.workUntilSettled(m.accept(order(func(*accept.Submission) {})).IntentID)
 	m.carrier.will(reply{charge: true, answer: carrier.Result{Outcome: carrier.Unknown, Message: "Ada Byron timed out"}})
-	m.buyShipment(order(func(*Submission) {}))
-	m.cancel(m.accept(order(func(*Submission) {})).IntentID)
+	m.buyShipment(order(func(*accept.Submission) {}))
+	m.cancel(m.accept(order(func(*accept.Submission) {})).IntentID)
 	saved := replays(m.testBundle, subs)
 	for i := range saved { // Erasure removes the carrier's text.
 		saved[i] = strings.Replace(saved[i], `,"carrier_message":"no such street"`, "", 1)
@@ -115,7 +123,7 @@ func TestArchivedOrdersReadAsBefore(t *testing.T) {
 
 	m.exec(archivetest.Backdate)
 	m.exec(`DELETE FROM idempotency_keys`)
-	m.must(m.box.ExpirePersonalData(t.Context(), archive.MinAge))
+	m.must(m.box.Maintenance.ExpirePersonalData(t.Context(), archive.MinAge))
 	var before [][]any
 	for _, s := range subs {
 		before = append(before, m.views(s))
@@ -135,10 +143,10 @@ func TestArchivedOrdersReadAsBefore(t *testing.T) {
 	require.Equal(t, 1, m.count(`SELECT count(*) FROM carrier_calls`), "only the cancellation stays")
 }
 
-func replays(b *testBundle, subs []Submission) (bodies []string) {
+func replays(b *testBundle, subs []accept.Submission) (bodies []string) {
 	for _, s := range subs {
 		a := b.accept(s)
-		require.Equal(b.t, Final, a.Kind)
+		require.Equal(b.t, accept.Final, a.Kind)
 		bodies = append(bodies, fmt.Sprint(a.Status, string(a.Body)))
 	}
 	return bodies
@@ -150,7 +158,7 @@ func TestArchivingErases(t *testing.T) {
 	b.carrier.will(reply{charge: true, answer: carrier.Result{Outcome: carrier.Unknown, Message: "Shelbyville timed out"}})
 	s := submission()
 	l := b.buyShipment(s)
-	b.change(l, Change{Note: new("Shelbyville"), CustomReference: new("Shelbyville")})
+	b.change(l, revise.Change{Note: new("Shelbyville"), CustomReference: new("Shelbyville")})
 	_, cancelled := b.accepted()
 	_, err := b.box.Cancel(t.Context(), s.CallerID, cancelled, "Shelbyville")
 	require.NoError(t, err)
@@ -171,11 +179,11 @@ func TestArchivingErases(t *testing.T) {
 	require.NoError(t, err)
 	require.NotContains(t, string(content), "Shelbyville")
 	require.Equal(t, l.Revision+2, b.label(s.CallerID, l.ID).Revision, "the note has gone")
-	b.must(b.box.Documents().DeleteObjects(t.Context()))
+	b.must(b.box.Documents.Files.DeleteObjects(t.Context()))
 	keys, err := objects.List(t.Context(), "", 10)
 	require.NoError(t, err)
 	require.Empty(t, keys)
-	require.Equal(t, 1, b.must(b.box.EraseOrder(t.Context(), "", s.Parcel.Order(), "ops", "a request")))
+	require.Equal(t, 1, b.must(b.box.Maintenance.EraseOrder(t.Context(), "", s.Parcel.Order(), "ops", "a request")))
 }
 
 func TestArchivedParcelsStayTaken(t *testing.T) {
@@ -186,22 +194,22 @@ func TestArchivedParcelsStayTaken(t *testing.T) {
 	b.markVoided(b.buyShipment(freed))
 	b.archiveAll()
 
-	require.Equal(t, Answer{Kind: ParcelLabelled, IntentID: l.IntentID, OtherShipment: true}, b.accept(ofParcels(live, 2, 1, 1)))
-	require.Equal(t, ParcelLabelled, b.accept(ofParcels(live, 2, 1, 2)).Kind, "its label is live")
-	require.Equal(t, Accepted, b.accept(ofParcels(freed, 2, 1, 2)).Kind)
+	require.Equal(t, accept.Answer{Kind: accept.ParcelLabelled, IntentID: l.IntentID, OtherShipment: true}, b.accept(ofParcels(live, 2, 1, 1)))
+	require.Equal(t, accept.ParcelLabelled, b.accept(ofParcels(live, 2, 1, 2)).Kind, "its label is live")
+	require.Equal(t, accept.Accepted, b.accept(ofParcels(freed, 2, 1, 2)).Kind)
 	moved := submission()
 	moved.Key = live.Key
-	require.Equal(t, KeyReused, b.accept(moved).Kind)
+	require.Equal(t, accept.KeyReused, b.accept(moved).Kind)
 
 	reprint := ofParcels(live, 1, 3, 2)
-	require.NoError(t, b.box.MayOrder(t.Context(), live.CallerID, reprint.Parcel))
-	require.ErrorIs(t, b.box.MayOrder(t.Context(), "stranger", reprint.Parcel), ErrVersionConflict)
+	require.NoError(t, b.box.Orders.MayOrder(t.Context(), accept.Submission{CallerID: live.CallerID, Parcel: reprint.Parcel}))
+	require.ErrorIs(t, b.box.Orders.MayOrder(t.Context(), accept.Submission{CallerID: "stranger", Parcel: reprint.Parcel}), accept.ErrVersionConflict)
 	second := b.buyShipment(reprint)
 	var listed []uuid.UUID
-	for page, more := (Page{Limit: 1}), true; more; page.After = listed[len(listed)-1] {
-		var labels []Label
+	for page, more := (query.Page{Limit: 1}), true; more; page.After = listed[len(listed)-1] {
+		var labels []query.Label
 		var err error
-		labels, more, err = b.box.Labels(t.Context(), live.CallerID, LabelFilter{OrderID: live.Parcel.OrderID}, page)
+		labels, more, err = b.box.Labels(t.Context(), live.CallerID, query.LabelFilter{OrderID: live.Parcel.OrderID}, page)
 		require.NoError(t, err)
 		listed = append(listed, idsOfLabels(labels...)...)
 	}
@@ -214,20 +222,20 @@ func TestArchivedOrdersCannotChange(t *testing.T) {
 	l := b.buyWith()
 	b.archiveAll()
 	ctx := t.Context()
-	for _, change := range []Change{{Void: true}, {Held: new(true)}, {Note: new("x")}} {
-		_, err := b.box.Revise(ctx, l.CallerID, l.ID, change, nil)
-		require.ErrorIs(t, err, ErrArchived)
+	for _, change := range []revise.Change{{Void: true}, {Held: new(true)}, {Note: new("x")}} {
+		_, err := b.box.Revisions.Revise(ctx, l.CallerID, l.ID, change, nil)
+		require.ErrorIs(t, err, revise.ErrArchived)
 	}
-	_, err := b.box.Revise(ctx, l.CallerID, l.ID, Change{Held: new(false)}, nil)
+	_, err := b.box.Revisions.Revise(ctx, l.CallerID, l.ID, revise.Change{Held: new(false)}, nil)
 	require.NoError(t, err, "it is as requested")
-	_, err = b.box.Revise(ctx, "stranger", l.ID, Change{Void: true}, nil)
-	require.ErrorIs(t, err, ErrNotFound)
+	_, err = b.box.Revisions.Revise(ctx, "stranger", l.ID, revise.Change{Void: true}, nil)
+	require.ErrorIs(t, err, problem.ErrNotFound)
 	_, err = b.box.Cancel(ctx, l.CallerID, l.IntentID, "shop")
-	require.ErrorIs(t, err, ErrArchived)
-	require.ErrorIs(t, b.box.Settle(ctx, charged(l.IntentID, "SIM-1")), ErrNotSettleable)
-	results, err := b.box.VoidLabels(ctx, ownScope, []uuid.UUID{l.ID})
+	require.ErrorIs(t, err, revise.ErrArchived)
+	require.ErrorIs(t, settleWithoutKey(ctx, b.box, charged(l.IntentID, "SIM-1")), settle.ErrNotSettleable)
+	results, err := b.box.Unused.Void(ctx, ownScope, []uuid.UUID{l.ID})
 	require.NoError(t, err)
-	require.Equal(t, VoidRefused, results[0].Result)
+	require.Equal(t, void.Refused, results[0].Result)
 }
 
 func TestUnreadableArchiveRefusesReplaysOnly(t *testing.T) {
@@ -247,15 +255,15 @@ func TestUnreadableArchiveRefusesReplaysOnly(t *testing.T) {
 			require.NoError(t, err)
 			require.NoError(t, damage(folder, files[0]))
 
-			_, replayErr := b.box.Accept(t.Context(), s)
+			_, replayErr := b.box.Orders.Accept(t.Context(), s)
 			_, readErr := b.box.Label(t.Context(), s.CallerID, l.ID)
 			for _, err := range []error{replayErr, readErr} {
-				require.ErrorIs(t, err, ErrUnavailable)
-				require.ErrorIs(t, err, ErrArchiveUnavailable)
+				require.ErrorIs(t, err, problem.ErrUnavailable)
+				require.ErrorIs(t, err, archive.ErrUnavailable)
 			}
 			require.Zero(t, b.count(`SELECT (SELECT count(*) FROM label_intents) + (SELECT count(*) FROM idempotency_keys)`))
 			b.buyShipment(submission())
-			require.NoError(t, b.box.MayOrder(t.Context(), s.CallerID, reprintOf(s).Parcel))
+			require.NoError(t, b.box.Orders.MayOrder(t.Context(), accept.Submission{CallerID: s.CallerID, Parcel: reprintOf(s).Parcel}))
 			b.buyShipment(reprintOf(s))
 		})
 	}
@@ -278,13 +286,13 @@ func TestRepeatDuringArchivingBuysNothing(t *testing.T) {
 			runtime.Gosched()
 		}
 	}
-	a, archived, answered := b.archiver(t.TempDir()), make(chan error, 1), make(chan Answer, 1)
+	a, archived, answered := b.archiver(t.TempDir()), make(chan error, 1), make(chan accept.Answer, 1)
 	require.NoError(t, pgx.BeginFunc(t.Context(), b.db, func(tx pgx.Tx) error {
 		_, err := tx.Exec(t.Context(), `SELECT pg_advisory_xact_lock(7)`)
 		go func() { archived <- a.Run(t.Context(), func(archiver.Progress) error { return nil }) }()
 		awaitWaiting(1)
 		go func() {
-			answer, _ := b.box.Accept(context.WithoutCancel(t.Context()), s)
+			answer, _ := b.box.Orders.Accept(context.WithoutCancel(t.Context()), s)
 			answered <- answer
 		}()
 		awaitWaiting(2)
@@ -352,8 +360,8 @@ func TestRecoveryKnowsArchivedVersions(t *testing.T) {
 	r.backUp()
 	r.order(version(s, 2))
 	r.restore()
-	require.Equal(t, Final, r.accept(version(s, 1)).Kind)
-	require.Equal(t, Purchased, r.order(version(s, 2)).State)
+	require.Equal(t, accept.Final, r.accept(version(s, 1)).Kind)
+	require.Equal(t, machine.Purchased, r.order(version(s, 2)).State)
 	r.requireLedger(2, "T1", "T2")
 	require.Empty(t, r.status().Problems)
 }
@@ -377,11 +385,11 @@ func TestSettleRefusesAnArchivedLabel(t *testing.T) {
 	for _, slip := range slips {
 		s := charged(id, "SIM-1")
 		slip(s.Label)
-		require.ErrorIs(t, b.box.Settle(t.Context(), s), ErrLabelKnown)
+		require.ErrorIs(t, settleWithoutKey(t.Context(), b.box, s), settle.ErrLabelKnown)
 	}
 
 	b.exec(`UPDATE label_intents SET first_called_at = now(), last_call_until = now()`)
 	reused := charged(id, "SIM-1")
 	reused.Label.ID, reused.Label.TrackingNo = otherID, other.TrackingNo
-	require.NoError(t, b.box.Settle(t.Context(), reused))
+	require.NoError(t, settleWithoutKey(t.Context(), b.box, reused))
 }

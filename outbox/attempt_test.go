@@ -10,20 +10,21 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/riverqueue/river"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
 
 	"waybill/carrier"
-	"waybill/outbox/internal/accept"
+	"waybill/outbox/accept"
 	"waybill/outbox/internal/intent"
-	"waybill/outbox/internal/machine"
-	"waybill/outbox/internal/purchase"
-	"waybill/outbox/internal/query"
 	"waybill/outbox/internal/txn"
+	"waybill/outbox/machine"
+	"waybill/outbox/purchase"
+	"waybill/outbox/query"
+	"waybill/outbox/settle"
 	"waybill/test/testdb"
 )
 
@@ -65,17 +66,17 @@ func TestPurchase(t *testing.T) {
 			b := setup(t, caps)
 			s, id := b.accepted()
 			require.NoError(t, b.work(id))
-			require.Equal(t, row{State: Purchased, Attempts: 1, Calls: 1, KeyState: "completed", Labels: 1}, b.row(id))
+			require.Equal(t, row{State: machine.Purchased, Attempts: 1, Calls: 1, KeyState: "completed", Labels: 1}, b.row(id))
 			require.NoError(t, b.work(id), "a job that runs again finds nothing to do")
 			require.Equal(t, 1, b.carrier.callCount())
 
 			a := b.accept(s)
-			require.Equal(t, Final, a.Kind)
+			require.Equal(t, accept.Final, a.Kind)
 			require.Equal(t, http.StatusCreated, a.Status)
 			label, err := b.box.Label(t.Context(), s.CallerID, a.LabelID)
 			require.NoError(t, err)
 			require.Equal(t, string(label.Encode()), string(a.Body))
-			document, err := b.box.Document(t.Context(), s.CallerID, a.LabelID)
+			document, _, err := b.box.Documents.Label(t.Context(), s.CallerID, a.LabelID, 1)
 			require.NoError(t, err)
 			require.Equal(t, "%PDF for "+query.Reference(s.Parcel), string(document.Content))
 			require.Equal(t, "carrier:fulfilment:"+s.Key, b.carrier.calls[0].CarrierKey)
@@ -88,7 +89,7 @@ func TestPurchase(t *testing.T) {
 			b.carrier.will(reply{answer: rejected})
 			s, id := b.accepted()
 			require.NoError(t, b.work(id))
-			require.Equal(t, row{State: Rejected, Attempts: 1, Calls: 1, KeyState: "completed"}, b.row(id))
+			require.Equal(t, row{State: machine.Rejected, Attempts: 1, Calls: 1, KeyState: "completed"}, b.row(id))
 			a := b.accept(s)
 			require.Equal(t, http.StatusUnprocessableEntity, a.Status)
 			require.Contains(t, string(a.Body), `"carrier_code":"bad_address"`)
@@ -101,9 +102,9 @@ func TestPurchase(t *testing.T) {
 			b.carrier.will(reply{answer: notBought}, reply{answer: notBought})
 			_, id := b.accepted()
 			requireRetry(t, b.work(id))
-			require.Equal(t, row{State: Pending, Attempts: 1, Calls: 1, Refusals: 1, KeyState: "started", Jobs: 1}, b.row(id))
+			require.Equal(t, row{State: machine.Pending, Attempts: 1, Calls: 1, Refusals: 1, KeyState: "started", Jobs: 1}, b.row(id))
 			b.workUntilSettled(id)
-			require.Equal(t, row{State: Purchased, Attempts: 3, Calls: 3, Refusals: 2, KeyState: "completed", Labels: 1}, b.row(id))
+			require.Equal(t, row{State: machine.Purchased, Attempts: 3, Calls: 3, Refusals: 2, KeyState: "completed", Labels: 1}, b.row(id))
 		})
 
 		t.Run("RetryAfterIsObeyedAndCostsNoAttempt/"+name, func(t *testing.T) {
@@ -122,7 +123,7 @@ func TestPurchase(t *testing.T) {
 				b.age(id, 25*time.Second)
 			}
 			require.NoError(t, b.work(id))
-			require.Equal(t, row{State: Purchased, Attempts: 4, Calls: 4, Deferrals: 3, KeyState: "completed", Labels: 1}, b.row(id))
+			require.Equal(t, row{State: machine.Purchased, Attempts: 4, Calls: 4, Deferrals: 3, KeyState: "completed", Labels: 1}, b.row(id))
 		})
 
 		t.Run("AttemptsSpentWithProofIsFailed/"+name, func(t *testing.T) {
@@ -131,7 +132,7 @@ func TestPurchase(t *testing.T) {
 			b.carrier.will(reply{answer: notBought}, reply{answer: notBought})
 			s, id := b.accepted()
 			b.workUntilSettled(id)
-			require.Equal(t, row{State: Failed, Attempts: 2, Calls: 2, Refusals: 2, KeyState: "completed"}, b.row(id))
+			require.Equal(t, row{State: machine.Failed, Attempts: 2, Calls: 2, Refusals: 2, KeyState: "completed"}, b.row(id))
 			a := b.accept(s)
 			require.Equal(t, http.StatusBadGateway, a.Status)
 			require.Contains(t, string(a.Body), `"code":"carrier_unavailable"`)
@@ -149,9 +150,9 @@ func TestUnknownOutcome(t *testing.T) {
 		b.carrier.will(reply{charge: true, answer: unknown}, reply{charge: true, answer: unknown})
 		_, id := b.accepted()
 		requireRetry(t, b.work(id))
-		require.Equal(t, row{State: Pending, Attempts: 1, Calls: 1, OpenCalls: 1, KeyState: "started", Jobs: 1}, b.row(id))
+		require.Equal(t, row{State: machine.Pending, Attempts: 1, Calls: 1, OpenCalls: 1, KeyState: "started", Jobs: 1}, b.row(id))
 		b.workUntilSettled(id)
-		require.Equal(t, Purchased, b.row(id).State)
+		require.Equal(t, machine.Purchased, b.row(id).State)
 		require.Equal(t, 1, b.carrier.charges())
 		require.Len(t, b.carrier.calls, 3)
 		require.Equal(t, b.carrier.calls[0], b.carrier.calls[2])
@@ -167,8 +168,8 @@ func TestUnknownOutcome(t *testing.T) {
 		require.NoError(t, b.work(id))
 		require.Equal(t, 1, b.carrier.callCount())
 		r := b.row(id)
-		require.Equal(t, InDoubt, r.State)
-		require.Equal(t, SettledByPerson, r.SettledBy)
+		require.Equal(t, machine.InDoubt, r.State)
+		require.Equal(t, machine.SettledByPerson, r.SettledBy)
 	})
 
 	t.Run("KeyedRefusalAfterAnUnknownSaysNothingOfTheFirstCall", func(t *testing.T) {
@@ -178,9 +179,9 @@ func TestUnknownOutcome(t *testing.T) {
 		_, id := b.accepted()
 		requireRetry(t, b.work(id))
 		requireSnooze(t, b.work(id))
-		require.Equal(t, InDoubt, b.row(id).State)
+		require.Equal(t, machine.InDoubt, b.row(id).State)
 		b.workUntilSettled(id)
-		require.Equal(t, Purchased, b.row(id).State)
+		require.Equal(t, machine.Purchased, b.row(id).State)
 		require.Equal(t, 2, b.carrier.callCount(), "the look-up settled it")
 	})
 
@@ -191,8 +192,8 @@ func TestUnknownOutcome(t *testing.T) {
 		_, id := b.accepted()
 		b.workUntilSettled(id)
 		r := b.row(id)
-		require.Equal(t, InDoubt, r.State)
-		require.Equal(t, SettledByPerson, r.SettledBy)
+		require.Equal(t, machine.InDoubt, r.State)
+		require.Equal(t, machine.SettledByPerson, r.SettledBy)
 		require.Equal(t, "started", r.KeyState)
 	})
 
@@ -202,10 +203,10 @@ func TestUnknownOutcome(t *testing.T) {
 		b.carrier.will(reply{charge: true, answer: unknown})
 		s, id := b.accepted()
 		requireSnooze(t, b.work(id))
-		require.Equal(t, InDoubt, b.row(id).State)
-		require.Equal(t, Answer{Kind: Doubtful, IntentID: id, Waiting: b.waiting(id)}, b.accept(s))
+		require.Equal(t, machine.InDoubt, b.row(id).State)
+		require.Equal(t, accept.Answer{Kind: accept.Doubtful, IntentID: id, Waiting: b.waiting(id)}, b.accept(s))
 		require.NoError(t, b.work(id))
-		require.Equal(t, Purchased, b.row(id).State)
+		require.Equal(t, machine.Purchased, b.row(id).State)
 		require.Equal(t, 1, b.carrier.callCount())
 		require.Equal(t, 1, b.carrier.charges())
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM labels WHERE intent_id = $1 AND learned_by = 'lookup'`, id))
@@ -231,7 +232,7 @@ func TestUnknownOutcome(t *testing.T) {
 		b.age(id, half)
 		require.NoError(t, b.work(id))
 		require.Equal(t, 3, b.carrier.finds)
-		require.Equal(t, Purchased, b.row(id).State)
+		require.Equal(t, machine.Purchased, b.row(id).State)
 		require.Equal(t, 2, b.carrier.callCount())
 		require.Equal(t, 0, b.row(id).OpenCalls)
 	})
@@ -241,11 +242,11 @@ func TestUnknownOutcome(t *testing.T) {
 		t.Parallel()
 		for _, quiet := range []time.Duration{800 * time.Millisecond, 31 * time.Second} {
 			b := setup(t, carrier.Capabilities{Lookup: &carrier.Lookup{Processing: quiet}},
-				func(c *Config) { c.Policy = Policy{} })
+				func(c *Config) { c.Policy = machine.Policy{} })
 			b.carrier.will(reply{answer: unknown})
 			_, id := b.accepted()
 			b.workEvery(id, time.Minute, 10)
-			require.Equal(t, Purchased, b.row(id).State)
+			require.Equal(t, machine.Purchased, b.row(id).State)
 			require.Equal(t, 2, b.carrier.callCount())
 		}
 	})
@@ -257,11 +258,11 @@ func TestUnknownOutcome(t *testing.T) {
 		b.carrier.findErr = errors.New("this account has no look-up any more")
 		_, id := b.accepted()
 		b.workUntilSettled(id)
-		require.Equal(t, SettledByPerson, b.row(id).SettledBy)
-		require.NoError(t, b.box.Settle(t.Context(), Settlement{
-			IntentID: id, Verdict: VerdictGiveUp, Actor: "ops", Why: "last month's invoice does not have it",
+		require.Equal(t, machine.SettledByPerson, b.row(id).SettledBy)
+		require.NoError(t, settleWithoutKey(t.Context(), b.box, settle.Settlement{
+			IntentID: id, Verdict: settle.GiveUp, Actor: "ops", Why: "last month's invoice does not have it",
 		}))
-		require.Equal(t, Failed, b.row(id).State)
+		require.Equal(t, machine.Failed, b.row(id).State)
 	})
 
 	t.Run("AnOpenCallIsNotJudgedByAnotherConfiguration", func(t *testing.T) {
@@ -273,7 +274,7 @@ func TestUnknownOutcome(t *testing.T) {
 		renewed := setupOn(t, b.db, newFakeCarrier(t, keyed))
 		require.NoError(t, renewed.work(id))
 		require.Zero(t, renewed.carrier.callCount())
-		require.Equal(t, SettledByPerson, b.row(id).SettledBy)
+		require.Equal(t, machine.SettledByPerson, b.row(id).SettledBy)
 	})
 
 	t.Run("AnOpenCallIsNotRepeatedAtAnotherAccount", func(t *testing.T) {
@@ -286,7 +287,7 @@ func TestUnknownOutcome(t *testing.T) {
 		renewed.carrier.account = "SIM-2"
 		require.NoError(t, renewed.work(id))
 		require.Zero(t, renewed.carrier.callCount())
-		require.Equal(t, SettledByPerson, b.row(id).SettledBy)
+		require.Equal(t, machine.SettledByPerson, b.row(id).SettledBy)
 	})
 
 	t.Run("BoughtWithoutAUsableLabelIsUnknown", func(t *testing.T) {
@@ -305,7 +306,7 @@ func TestUnknownOutcome(t *testing.T) {
 			b := setup(t, blind)
 			b.carrier.will(reply{answer: carrier.Result{Outcome: carrier.Bought, Label: label}})
 			id := b.attempted()
-			require.Equal(t, SettledByPerson, b.row(id).SettledBy)
+			require.Equal(t, machine.SettledByPerson, b.row(id).SettledBy)
 			require.Equal(t, 1, b.count(`SELECT count(*) FROM carrier_calls WHERE carrier_code = 'unusable_label'`))
 		}
 	})
@@ -335,16 +336,16 @@ func TestUnknownOutcome(t *testing.T) {
 		require.NoError(t, b.work(id))
 		require.NoError(t, b.work(id))
 		require.Equal(t, row{
-			State: InDoubt, SettledBy: SettledByPerson, Attempts: 1, Calls: 1, OpenCalls: 1,
+			State: machine.InDoubt, SettledBy: machine.SettledByPerson, Attempts: 1, Calls: 1, OpenCalls: 1,
 			KeyState: "started",
 		}, b.row(id))
 		require.Equal(t, 1, b.carrier.callCount())
 		answer := b.accept(s)
-		require.EqualExportedValues(t, Answer{Kind: Doubtful, IntentID: id}, answer)
+		require.EqualExportedValues(t, accept.Answer{Kind: accept.Doubtful, IntentID: id}, answer)
 		require.True(t, accept.Ended(answer), "a request does not wait for manual review")
-		require.NoError(t, b.box.Gauge(t.Context()))
-		require.InDelta(t, 1, value(b.box.cfg.Metrics.gauges.Intents.WithLabelValues("in_doubt")), 0)
-		require.InDelta(t, 1, value(b.box.cfg.Metrics.gauges.LeftToPerson), 0)
+		require.NoError(t, b.box.Maintenance.Gauge(t.Context()))
+		require.InDelta(t, 1, value(b.box.cfg.Metrics.maintenance.Intents.WithLabelValues("in_doubt")), 0)
+		require.InDelta(t, 1, value(b.box.cfg.Metrics.maintenance.LeftToPerson), 0)
 	})
 
 	t.Run("BoughtAbovePriceWaitsForAPerson", func(t *testing.T) {
@@ -353,7 +354,7 @@ func TestUnknownOutcome(t *testing.T) {
 		dear := carrier.Label{ID: "L9", TrackingNo: "GRD9", Cost: carrier.Money{Cents: 99900, Currency: "USD"}}
 		b.carrier.will(reply{answer: carrier.Result{Outcome: carrier.Unknown, Code: carrier.CodeOverPrice, Label: &dear}})
 		id := b.attempted()
-		require.Equal(t, SettledByPerson, b.row(id).SettledBy)
+		require.Equal(t, machine.SettledByPerson, b.row(id).SettledBy)
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM carrier_calls
 			WHERE intent_id = $1 AND carrier_label_id = 'L9' AND tracking_no = 'GRD9' AND cost_cents = 99900`, id))
 	})
@@ -395,11 +396,11 @@ func TestTakeover(t *testing.T) {
 				require.InDelta(t, 1, value(b.box.cfg.Metrics.purchase.Takeovers), 0)
 				require.Equal(t, 1, logs.FilterMessageSnippet("took over").FilterField(zap.Stringer("intent_id", id)).Len())
 				if caps.Key == nil && caps.Lookup == nil {
-					require.Equal(t, SettledByPerson, b.row(id).SettledBy)
+					require.Equal(t, machine.SettledByPerson, b.row(id).SettledBy)
 					require.Zero(t, b.carrier.callCount())
 					return
 				}
-				require.Equal(t, Purchased, b.row(id).State)
+				require.Equal(t, machine.Purchased, b.row(id).State)
 				require.Equal(t, 1, b.carrier.charges())
 			})
 		}
@@ -426,7 +427,7 @@ func TestTakeoverWaitsForASleeper(t *testing.T) {
 	b.carrier.charge(carrier.Purchase{Reference: sleeper.Order.Reference, Shipment: carrier.Shipment{Service: "ground", WeightG: 1450}})
 	b.carrier.mu.Unlock()
 	require.NoError(t, b.work(id))
-	require.Equal(t, Purchased, b.row(id).State)
+	require.Equal(t, machine.Purchased, b.row(id).State)
 	require.Equal(t, 1, b.carrier.charges())
 }
 
@@ -446,7 +447,7 @@ func TestARefusalDoesNotEndASleepersCall(t *testing.T) {
 		b.age(id, quiet/4)
 		requireSnooze(t, b.work(id))
 	}
-	require.Equal(t, InDoubt, b.row(id).State)
+	require.Equal(t, machine.InDoubt, b.row(id).State)
 	b.carrier.mu.Lock()
 	b.carrier.charge(carrier.Purchase{
 		CarrierKey: sleeper.Lease.Key.ForCarrier(1), Reference: sleeper.Order.Reference,
@@ -455,7 +456,7 @@ func TestARefusalDoesNotEndASleepersCall(t *testing.T) {
 	b.carrier.mu.Unlock()
 	b.age(id, quiet)
 	require.NoError(t, b.work(id))
-	require.Equal(t, Purchased, b.row(id).State)
+	require.Equal(t, machine.Purchased, b.row(id).State)
 }
 
 // bought is what the claimed attempt brings home.
@@ -463,7 +464,7 @@ func bought(c intent.Claim) intent.Result {
 	return intent.Result{
 		Lease: c.Lease, Order: c.Order, Account: "SIM-1", PlannedAt: c.Before.Now, BoughtAt: c.Before.Now, LabelID: uuid.New(),
 		Conclusion: machine.Conclusion{
-			State: Purchased, LearnedBy: machine.LearnedByCall, Reason: machine.BoughtAtOnce, Closes: 1,
+			State: machine.Purchased, LearnedBy: machine.LearnedByCall, Reason: machine.BoughtAtOnce, Closes: 1,
 			Label: &carrier.Label{ID: "L1", TrackingNo: "T1", Service: "ground", Cost: carrier.Money{Cents: 600, Currency: "USD"}},
 		},
 	}
@@ -494,7 +495,7 @@ func TestLostLease(t *testing.T) {
 			b.claim(id) // the new holder is still at it
 		}))
 		r := b.row(id)
-		require.Equal(t, Pending, r.State)
+		require.Equal(t, machine.Pending, r.State)
 		require.Equal(t, "started", r.KeyState)
 		require.True(t, r.Leased)
 		require.InDelta(t, 1, value(b.box.cfg.Metrics.purchase.Fenced), 0)
@@ -521,7 +522,7 @@ func TestLostLease(t *testing.T) {
 				_, id := b.accepted()
 				b.carrier.will(reply{answer: answer})
 				require.NoError(t, overtaken(b, id, func() { require.NoError(t, b.work(id)) }))
-				require.Equal(t, SettledByPerson, b.row(id).SettledBy)
+				require.Equal(t, machine.SettledByPerson, b.row(id).SettledBy)
 				require.Equal(t, 1, b.count(`SELECT count(*) FROM carrier_calls
 					WHERE intent_id = $1 AND reason = 'lost_lease' AND outcome = 'bought' AND tracking_no = 'GRD7'`, id))
 			})
@@ -541,29 +542,29 @@ func TestLostLease(t *testing.T) {
 			require.NoError(t, err)
 			return got
 		}
-		word := Settlement{IntentID: id, Verdict: VerdictTryAgain, Actor: "jane", Why: "nothing under this reference"}
+		word := settle.Settlement{IntentID: id, Verdict: settle.TryAgain, Actor: "jane", Why: "nothing under this reference"}
 		leave := func() {
 			require.NoError(t, b.work(id))
-			require.Equal(t, SettledByPerson, b.row(id).SettledBy)
+			require.Equal(t, machine.SettledByPerson, b.row(id).SettledBy)
 			word.Attempts = b.row(id).Attempts
 		}
 		b.expireLease(id)
 		leave()
-		require.NoError(t, b.box.Settle(t.Context(), word))
+		require.NoError(t, settleWithoutKey(t.Context(), b.box, word))
 		b.carrier.will(reply{answer: unknown})
 		leave()
 
 		require.Equal(t, intent.Fenced, offer())
-		require.Equal(t, SettledByPerson, b.row(id).SettledBy)
+		require.Equal(t, machine.SettledByPerson, b.row(id).SettledBy)
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM carrier_calls
 			WHERE intent_id = $1 AND reason = 'lost_lease' AND tracking_no = 'T1'`, id))
 		// Whoever has looked before that must look again.
-		require.ErrorIs(t, b.box.Settle(t.Context(), word), ErrNotSettleable)
+		require.ErrorIs(t, settleWithoutKey(t.Context(), b.box, word), settle.ErrNotSettleable)
 		word.Attempts = b.row(id).Attempts
-		require.NoError(t, b.box.Settle(t.Context(), word))
+		require.NoError(t, settleWithoutKey(t.Context(), b.box, word))
 		require.Equal(t, intent.Dismissed, offer(), "who knew of the label had another one bought")
 		require.NoError(t, b.work(id))
-		require.Equal(t, Purchased, b.row(id).State)
+		require.Equal(t, machine.Purchased, b.row(id).State)
 		require.Zero(t, b.count(`SELECT count(*) FROM labels WHERE tracking_no = 'T1'`))
 	})
 
@@ -585,7 +586,7 @@ func TestLostLease(t *testing.T) {
 		b.awaitLock()
 		require.NoError(t, other.Commit(t.Context()))
 		require.Equal(t, intent.Fenced, <-got)
-		require.Equal(t, InDoubt, b.row(id).State)
+		require.Equal(t, machine.InDoubt, b.row(id).State)
 	})
 
 	// What was offered while another held the intent is money, if the intent then ends without it.
@@ -597,7 +598,7 @@ func TestLostLease(t *testing.T) {
 		mine := bought(c)
 		theirs := mine
 		theirs.Lease.Token, theirs.LabelID = uuid.New(), uuid.New()
-		theirs.Conclusion = machine.Conclusion{State: Rejected, Reason: machine.RefusedPermanently, Closes: machine.AllCalls}
+		theirs.Conclusion = machine.Conclusion{State: machine.Rejected, Reason: machine.RefusedPermanently, Closes: machine.AllCalls}
 		b.exec(`SET LOCAL waybill.worker_schema = 88; UPDATE idempotency_keys SET lease_token = '` + theirs.Lease.Token.String() + `'`)
 		for _, offer := range []struct {
 			item intent.Result
@@ -616,10 +617,10 @@ func TestLostLease(t *testing.T) {
 		s, id := b.accepted()
 		second := setupOn(t, b.db, b.carrier)
 		require.NoError(t, overtaken(b, id, func() { second.workUntilSettled(id) }))
-		require.Equal(t, Purchased, b.row(id).State)
+		require.Equal(t, machine.Purchased, b.row(id).State)
 		require.Equal(t, 1, b.row(id).Labels)
 		require.Equal(t, 1, b.carrier.charges())
-		require.Equal(t, Final, b.accept(s).Kind)
+		require.Equal(t, accept.Final, b.accept(s).Kind)
 	})
 
 	t.Run("ALateBoughtSettlesADoubtThatNobodyHolds", func(t *testing.T) {
@@ -629,10 +630,10 @@ func TestLostLease(t *testing.T) {
 		second := setupOn(t, b.db, b.carrier)
 		require.NoError(t, overtaken(b, id, func() {
 			require.NoError(t, second.work(id))
-			require.Equal(t, InDoubt, b.row(id).State)
+			require.Equal(t, machine.InDoubt, b.row(id).State)
 		}))
-		require.Equal(t, Purchased, b.row(id).State)
-		require.Equal(t, Final, b.accept(s).Kind)
+		require.Equal(t, machine.Purchased, b.row(id).State)
+		require.Equal(t, accept.Final, b.accept(s).Kind)
 		require.Equal(t, 1, b.carrier.callCount())
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM labels WHERE learned_by = 'late_call'`))
 	})
@@ -655,7 +656,7 @@ func TestLostLease(t *testing.T) {
 			}()
 		}))
 		require.NoError(t, <-ended)
-		require.Equal(t, Purchased, b.row(id).State)
+		require.Equal(t, machine.Purchased, b.row(id).State)
 		require.Equal(t, 1, b.carrier.charges())
 	})
 }
@@ -677,7 +678,7 @@ func TestCompleteBatch(t *testing.T) {
 			}
 			items = append(items, intent.Result{
 				Lease: c.Lease, Order: c.Order, Account: "SIM-1", PlannedAt: c.Before.Now, BoughtAt: c.Before.Now,
-				LabelID: uuid.Must(uuid.NewV7()), Conclusion: machine.ConcludeCall(c.Before, res, both, b.box.cfg.Policy),
+				LabelID: uuid.NewV7(), Conclusion: machine.ConcludeCall(c.Before, res, both, b.box.cfg.Policy),
 			})
 		}
 		want := []intent.Completion{intent.Stored, intent.Stored, intent.Stored, intent.Stored}
@@ -707,7 +708,7 @@ func TestCompleteBatch(t *testing.T) {
 			label.Service, label.Document = "ground", carrier.Document{Format: carrier.PDF, Content: content}
 			item := intent.Result{
 				Lease: c.Lease, Order: c.Order, Account: "SIM-1", PlannedAt: c.Before.Now, BoughtAt: c.Before.Now,
-				LabelID:    uuid.Must(uuid.NewV7()),
+				LabelID:    uuid.NewV7(),
 				Conclusion: machine.ConcludeCall(c.Before, carrier.Result{Outcome: carrier.Bought, Label: &label}, keyed, b.box.cfg.Policy),
 			}
 			wg.Go(func() { _, errs[i] = b.box.intents.TryComplete(t.Context(), item) })
@@ -728,7 +729,7 @@ func TestCompleteBatch(t *testing.T) {
 		}
 		b.carrier.will(reply{answer: carrier.Result{Outcome: carrier.Bought, Label: &stolen}})
 		second := b.attempted()
-		require.Equal(t, SettledByPerson, b.row(second).SettledBy)
+		require.Equal(t, machine.SettledByPerson, b.row(second).SettledBy)
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM carrier_calls
 			WHERE intent_id = $1 AND outcome = 'bought' AND carrier_code = 'labels_carrier_label'`, second))
 	})
@@ -759,7 +760,7 @@ func TestAClaimRunAgainAfterOthersHasNoCallOnRecord(t *testing.T) {
 		_ = b.work(id)
 		b.age(id, 5*time.Minute)
 	}
-	require.Equal(t, Purchased, b.row(id).State)
+	require.Equal(t, machine.Purchased, b.row(id).State)
 	require.Equal(t, 1, b.carrier.charges())
 }
 
@@ -837,11 +838,11 @@ func TestCallIsNotBegunWithoutRoomInTheLease(t *testing.T) {
 			for n := range tt.unbegun {
 				require.Equal(t, time.Second, requireSnooze(t, b.work(id)))
 				require.Zero(t, b.carrier.callCount())
-				require.Equal(t, row{State: Pending, Attempts: n + 1, Calls: n + 1, KeyState: "started", Jobs: 1}, b.row(id))
+				require.Equal(t, row{State: machine.Pending, Attempts: n + 1, Calls: n + 1, KeyState: "started", Jobs: 1}, b.row(id))
 			}
 			require.NoError(t, b.work(id))
 			require.Equal(t, 1, b.carrier.callCount())
-			require.Equal(t, Purchased, b.row(id).State)
+			require.Equal(t, machine.Purchased, b.row(id).State)
 		})
 	}
 }
@@ -882,7 +883,7 @@ func TestAKeyIsNotTrustedLateInALongLease(t *testing.T) {
 	late.Store(int64(15 * time.Minute)) // the process stood still
 	pass := fullPass(b.carrier)
 	pass.Account.Timeout = 20 * time.Second
-	a := b.buyer.worker.NewAttempt(t.Context(), 0, c, pass)
+	a := b.buyer.NewAttempt(t.Context(), 0, c, pass)
 	conclusion, err := a.Perform(t.Context())
 	require.NoError(t, err)
 	requireSnooze(t, a.Complete(t.Context(), conclusion))
@@ -890,13 +891,13 @@ func TestAKeyIsNotTrustedLateInALongLease(t *testing.T) {
 	require.Equal(t, 1, b.row(id).OpenCalls)
 	b.age(id, 10*time.Minute)
 	require.NoError(t, b.work(id))
-	require.Equal(t, SettledByPerson, b.row(id).SettledBy)
+	require.Equal(t, machine.SettledByPerson, b.row(id).SettledBy)
 }
 
 func TestBuyerRefusesATimeoutThatDoesNotFitTheLease(t *testing.T) {
 	t.Parallel()
 	b := setup(t, keyed)
-	_, err := b.box.NewBuyer(map[string]Account{"sim": {Carrier: b.carrier, Timeout: 59 * time.Second}})
+	_, err := b.box.Purchases.NewWorker(map[string]purchase.Account{"sim": {Carrier: b.carrier, Timeout: 59 * time.Second}})
 	require.ErrorContains(t, err, "do not fit into the lease")
 }
 
@@ -912,13 +913,13 @@ func TestACallUnderOtherOptionsNeedsReview(t *testing.T) {
 	t.Parallel()
 	for name, tt := range map[string]struct {
 		called, now int32
-		want        State
-	}{"Same": {1, 1, Purchased}, "Changed": {1, 3, InDoubt}, "EarlierRelease": {0, 3, Purchased}} {
+		want        machine.State
+	}{"Same": {1, 1, machine.Purchased}, "Changed": {1, 3, machine.InDoubt}, "EarlierRelease": {0, 3, machine.Purchased}} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b := setup(t, both)
 			configure := func(sum int32) {
-				b.use(map[string]Account{"sim": {Carrier: b.carrier, Timeout: time.Second, OptionsSum: sum}})
+				b.use(map[string]purchase.Account{"sim": {Carrier: b.carrier, Timeout: time.Second, OptionsSum: sum}})
 			}
 			_, id := b.accepted()
 			configure(tt.called)

@@ -5,6 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"waybill/outbox/revise"
+	"waybill/storage/audit"
 	"waybill/test/testdb"
 )
 
@@ -19,12 +21,12 @@ func TestAudit(t *testing.T) {
 		t.Parallel()
 		b := setup(t, canVoid(blind))
 		s, label := b.bought()
-		for _, change := range []Change{{Held: new(true)}, {Void: true}, {Void: true}, {Void: true, Note: new("note")}} {
-			_, err := b.box.Revise(t.Context(), s.CallerID, label.ID, change, nil)
+		for _, change := range []revise.Change{{Held: new(true)}, {Void: true}, {Void: true}, {Void: true, Note: new("note")}} {
+			_, err := b.box.Revisions.Revise(t.Context(), s.CallerID, label.ID, change, nil)
 			require.NoError(t, err)
 		}
 		b.exec(`UPDATE labels SET void_state = 'in_doubt'`)
-		_, err := b.box.Revise(WithActor(t.Context(), "ada\x00", "wrong\nbox"), s.CallerID, label.ID, Change{Void: true}, nil)
+		_, err := b.box.Revisions.Revise(audit.WithReason(audit.WithActor(t.Context(), "ada\x00"), "wrong\nbox"), s.CallerID, label.ID, revise.Change{Void: true}, nil)
 		require.NoError(t, err)
 		id := label.IntentID.String()
 		require.Equal(t, []string{"fulfilment|intent.hold|" + id + "|", "fulfilment|intent.void|" + id + "|", "ada|intent.void|" + id + "|wrong box"}, b.auditLog())
@@ -54,7 +56,7 @@ func TestAudit(t *testing.T) {
 		b.exec(`ALTER TABLE audit_log ADD CHECK (false)`)
 		_, err := b.box.Cancel(t.Context(), s.CallerID, pending, "")
 		require.ErrorContains(t, err, "audit log")
-		_, err = b.box.Revise(t.Context(), s.CallerID, label.ID, Change{Void: true}, nil)
+		_, err = b.box.Revisions.Revise(t.Context(), s.CallerID, label.ID, revise.Change{Void: true}, nil)
 		require.ErrorContains(t, err, "audit log")
 		require.Equal(t, label, b.label(s.CallerID, label.ID))
 		require.Zero(t, b.count(`SELECT count(cancelled_by) FROM label_intents`))

@@ -6,47 +6,53 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"testing"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/rivertype"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/accept"
+	"waybill/outbox/jobs"
+	"waybill/outbox/query"
+	"waybill/outbox/revise"
+	"waybill/outbox/tracking"
+	"waybill/outbox/void"
 )
 
-func voidsAutomatically(s *Tracking) { s.AutoVoidAfter = 5 * oneDay }
+func voidsAutomatically(s *tracking.Settings) { s.AutoVoidAfter = 5 * oneDay }
 
 // setupAutoVoid has a label whose automatic void is requested and not yet sent.
-func setupAutoVoid(t *testing.T, caps carrier.Capabilities, changes ...func(*Submission)) (*historyBundle, Label) {
+func setupAutoVoid(t *testing.T, caps carrier.Capabilities, changes ...func(*accept.Submission)) (*historyBundle, query.Label) {
 	t.Helper()
 	b := setupHistories(t, caps, 2, voidsAutomatically)
 	l := b.buyWith(changes...)
 	b.after(4 * oneDay)
 	b.after(2 * oneDay)
-	require.Equal(t, VoidRequested, b.current(l).VoidState)
+	require.Equal(t, void.Requested, b.current(l).VoidState)
 	return b, l
 }
 
-func (b *historyBundle) sendVoid(ctx context.Context, l Label) error {
-	return b.voider.Work(ctx, &river.Job[VoidLabel]{JobRow: &rivertype.JobRow{ID: 1, Attempt: 1}, Args: VoidLabel{LabelID: l.ID, Carrier: "sim"}})
+func (b *historyBundle) sendVoid(ctx context.Context, l query.Label) error {
+	return b.voider.Work(ctx, &river.Job[jobs.VoidLabel]{JobRow: &rivertype.JobRow{ID: 1, Attempt: 1}, Args: jobs.VoidLabel{LabelID: l.ID, Carrier: "sim"}})
 }
 
-func (b *historyBundle) manifest(l Label) {
+func (b *historyBundle) manifest(l query.Label) {
 	c := &manifestCarrier{piecesCarrier: b.account.piecesCarrier}
 	(&manifesting{testBundle: b.testBundle, account: c, manifests: b.box.Manifests(oneAccount{"sim", c})}).create(l)
 }
 
-func (b *historyBundle) lastEntry(l Label) string {
+func (b *historyBundle) lastEntry(l query.Label) string {
 	b.t.Helper()
 	timeline, err := b.box.Timeline(b.t.Context(), l.CallerID, l.IntentID)
 	require.NoError(b.t, err)
 	return timeline[len(timeline)-1].Outcome + " " + timeline[len(timeline)-1].Reason
 }
 
-func (b *historyBundle) hold(l Label) { b.change(l, Change{Held: new(true)}) }
+func (b *historyBundle) hold(l query.Label) { b.change(l, revise.Change{Held: new(true)}) }
 
-func (b *historyBundle) release(l Label) { b.change(l, Change{Held: new(false)}) }
+func (b *historyBundle) release(l query.Label) { b.change(l, revise.Change{Held: new(false)}) }
 
 func TestAutomaticVoids(t *testing.T) {
 	t.Parallel()
@@ -60,7 +66,7 @@ func TestAutomaticVoids(t *testing.T) {
 		b.account.requests = nil
 		require.NoError(t, b.sendVoid(t.Context(), l))
 		require.Equal(t, [][]string{numbers[:2], numbers[2:]}, b.account.requests)
-		require.Equal(t, []any{VoidVoided, before + 2}, []any{b.current(l).VoidState, b.count(requests)})
+		require.Equal(t, []any{void.Voided, before + 2}, []any{b.current(l).VoidState, b.count(requests)})
 	})
 
 	t.Run("NeedNoConfirmationIfTheyAreRefused", func(t *testing.T) {
@@ -68,11 +74,11 @@ func TestAutomaticVoids(t *testing.T) {
 		for takenOver, want := range map[bool]string{false: "", true: "void_refused"} {
 			b, l := setupAutoVoid(t, keyed, inThreePieces)
 			if takenOver {
-				b.change(l, Change{Void: true})
+				b.change(l, revise.Change{Void: true})
 			}
 			b.carrier.voidAnswers = []carrier.VoidResult{{State: carrier.VoidRefused}}
 			require.NoError(t, b.sendVoid(t.Context(), l))
-			require.Equal(t, []string{VoidRefused, want}, []string{b.current(l).VoidState, b.current(l).Standing.Confirmations})
+			require.Equal(t, []string{void.Refused, want}, []string{b.current(l).VoidState, b.current(l).Standing.Confirmations})
 		}
 	})
 
@@ -90,8 +96,8 @@ func TestAutomaticVoids(t *testing.T) {
 		require.Zero(t, b.count(voidJobs))
 		b.resume("sim")
 		b.after(oneDay)
-		require.Equal(t, []any{1, VoidRequested}, []any{b.count(voidJobs), b.current(unused).VoidState})
-		report, _, err := b.box.UnusedLabels(t.Context(), ownScope, UnusedFilter{}, Page{})
+		require.Equal(t, []any{1, void.Requested}, []any{b.count(voidJobs), b.current(unused).VoidState})
+		report, _, err := b.box.Unused.List(t.Context(), ownScope, tracking.Filter{}, query.Page{})
 		require.NoError(t, err)
 		reasons := map[uuid.UUID]string{}
 		for _, u := range report {
@@ -114,7 +120,7 @@ func TestAutomaticVoids(t *testing.T) {
 		}
 		require.Zero(t, b.count(voidJobs))
 		b.after(2 * oneDay)
-		require.Equal(t, VoidRequested, b.current(l).VoidState)
+		require.Equal(t, void.Requested, b.current(l).VoidState)
 	})
 
 	t.Run("SpareLabelsThatAManifestLeftOff", func(t *testing.T) {
@@ -128,7 +134,7 @@ func TestAutomaticVoids(t *testing.T) {
 		b.after(4 * oneDay)
 		b.after(2 * oneDay)
 		require.Zero(t, b.count(voidJobs))
-		require.Len(t, b.unused(ownScope, UnusedFilter{}), 3)
+		require.Len(t, b.unused(ownScope, tracking.Filter{}), 3)
 	})
 
 	t.Run("ResumeAfterTheyWereStoppedInDoubt", func(t *testing.T) {
@@ -139,11 +145,11 @@ func TestAutomaticVoids(t *testing.T) {
 		b.hold(l)
 		require.NoError(t, b.sendVoid(t.Context(), l))
 		b.after(5 * oneDay)
-		require.Equal(t, VoidInDoubt, b.current(l).VoidState)
+		require.Equal(t, void.InDoubt, b.current(l).VoidState)
 		b.release(l)
 		b.after(6 * oneDay)
 		require.NoError(t, b.sendVoid(t.Context(), l))
-		require.Equal(t, VoidVoided, b.current(l).VoidState)
+		require.Equal(t, void.Voided, b.current(l).VoidState)
 	})
 
 	t.Run("WaitForTheEndOfARecovery", func(t *testing.T) {
@@ -151,44 +157,46 @@ func TestAutomaticVoids(t *testing.T) {
 		b, l := setupAutoVoid(t, keyed)
 		b.exec(`INSERT INTO recoveries (lost_since, began_by, began_why) VALUES (now(), 'ada', 'restore')`)
 		require.Error(t, b.sendVoid(t.Context(), l))
-		require.Equal(t, []any{VoidRequested, 0}, []any{b.current(l).VoidState, len(b.carrier.voids)}, "the restore may have lost an attempt")
+		require.Equal(t, []any{void.Requested, 0}, []any{b.current(l).VoidState, len(b.carrier.voids)}, "the restore may have lost an attempt")
 		b.exec(`DELETE FROM recoveries`)
 		require.NoError(t, b.sendVoid(t.Context(), l))
-		require.Equal(t, VoidVoided, b.current(l).VoidState)
+		require.Equal(t, void.Voided, b.current(l).VoidState)
 	})
 
 	t.Run("AreCappedPerDay", func(t *testing.T) {
 		t.Parallel()
-		b := setupHistories(t, keyed, 2, func(s *Tracking) { s.AutoVoidAfter, s.AutoVoidsPerDay = 5*oneDay, 3 })
+		b := setupHistories(t, keyed, 2, func(s *tracking.Settings) { s.AutoVoidAfter, s.AutoVoidsPerDay = 5*oneDay, 3 })
 		for range 5 {
 			b.buyWith()
 		}
 		b.after(4 * oneDay)
 		b.after(2 * oneDay)
 		require.Equal(t, 3, b.count(voidJobs))
-		require.Len(t, b.unused(ownScope, UnusedFilter{}), 2)
+		require.Len(t, b.unused(ownScope, tracking.Filter{}), 2)
 		b.after(oneDay)
 		require.Equal(t, 5, b.count(voidJobs))
 	})
 
 	for name, tt := range map[string]struct {
-		happens  func(*historyBundle, Label)
+		happens  func(*historyBundle, query.Label)
 		reason   string
 		reported bool
 	}{
-		"Scan":              {func(b *historyBundle, l Label) { b.history.add(l.Pieces.Numbers()[2], carrier.EventInTransit) }, "scanned", false},
-		"FormScan":          {func(b *historyBundle, l Label) { b.history.add(l.TrackingNo, carrier.EventAcceptancePending) }, "acceptance_pending", true},
-		"UnknownEvent":      {func(b *historyBundle, l Label) { b.history.add(l.TrackingNo, carrier.EventOther) }, "tracking_unclear", false},
-		"NotFound":          {func(b *historyBundle, _ Label) { b.history.notFound = true }, "tracking_unclear", false},
-		"TrackingOutage":    {func(b *historyBundle, _ Label) { b.account.err = errors.New("status 500") }, "tracking_unclear", true},
-		"SpentBudget":       {func(b *historyBundle, _ Label) { b.exec(`UPDATE tracking_accounts SET requests = 99999`) }, "tracking_postponed", true},
+		"Scan":              {func(b *historyBundle, l query.Label) { b.history.add(l.Pieces.Numbers()[2], carrier.EventInTransit) }, "scanned", false},
+		"FormScan":          {func(b *historyBundle, l query.Label) { b.history.add(l.TrackingNo, carrier.EventAcceptancePending) }, "acceptance_pending", true},
+		"UnknownEvent":      {func(b *historyBundle, l query.Label) { b.history.add(l.TrackingNo, carrier.EventOther) }, "tracking_unclear", false},
+		"NotFound":          {func(b *historyBundle, _ query.Label) { b.history.notFound = true }, "tracking_unclear", false},
+		"TrackingOutage":    {func(b *historyBundle, _ query.Label) { b.account.err = errors.New("status 500") }, "tracking_unclear", true},
+		"SpentBudget":       {func(b *historyBundle, _ query.Label) { b.exec(`UPDATE tracking_accounts SET requests = 99999`) }, "tracking_postponed", true},
 		"Hold":              {(*historyBundle).hold, "held", true},
-		"HoldWhileTracking": {func(b *historyBundle, l Label) { b.account.onTrack = func() { b.hold(l) } }, "held", true},
-		"Pause":             {func(b *historyBundle, _ Label) { b.pause("sim") }, "account_paused", true},
-		"RaisedPeriod":      {func(b *historyBundle, _ Label) { b.restart(func(s *Tracking) { s.AutoVoidAfter *= 2 }) }, "auto_void_not_due", true},
-		"ReleasedHold":      {func(b *historyBundle, l Label) { b.hold(l); b.release(l) }, "auto_void_not_due", true},
+		"HoldWhileTracking": {func(b *historyBundle, l query.Label) { b.account.onTrack = func() { b.hold(l) } }, "held", true},
+		"Pause":             {func(b *historyBundle, _ query.Label) { b.pause("sim") }, "account_paused", true},
+		"RaisedPeriod":      {func(b *historyBundle, _ query.Label) { b.restart(func(s *tracking.Settings) { s.AutoVoidAfter *= 2 }) }, "auto_void_not_due", true},
+		"ReleasedHold":      {func(b *historyBundle, l query.Label) { b.hold(l); b.release(l) }, "auto_void_not_due", true},
 		"ManifestRequest":   {(*historyBundle).manifest, "manifest_requested", true},
-		"ChangedSettings":   {func(b *historyBundle, _ Label) { b.restart(func(s *Tracking) { *s = Tracking{} }) }, "auto_void_off", true},
+		"ChangedSettings": {func(b *historyBundle, _ query.Label) {
+			b.restart(func(s *tracking.Settings) { *s = tracking.Settings{} })
+		}, "auto_void_off", true},
 	} {
 		t.Run("AreWithdrawnAfter"+name, func(t *testing.T) {
 			t.Parallel()
@@ -196,8 +204,8 @@ func TestAutomaticVoids(t *testing.T) {
 			tt.happens(b, l)
 			require.NoError(t, b.sendVoid(t.Context(), l))
 			require.Empty(t, b.carrier.voids)
-			require.Equal(t, []string{VoidNone, "void_withdrawn " + tt.reason}, []string{b.current(l).VoidState, b.lastEntry(l)})
-			require.Equal(t, tt.reported, len(b.unused(ownScope, UnusedFilter{})) == 1)
+			require.Equal(t, []string{void.None, "void_withdrawn " + tt.reason}, []string{b.current(l).VoidState, b.lastEntry(l)})
+			require.Equal(t, tt.reported, len(b.unused(ownScope, tracking.Filter{})) == 1)
 		})
 	}
 
@@ -205,17 +213,17 @@ func TestAutomaticVoids(t *testing.T) {
 		caps    carrier.Capabilities
 		first   carrier.VoidResult
 		lost    bool
-		happens func(*historyBundle, Label)
+		happens func(*historyBundle, query.Label)
 		want    string
 	}{
-		"AreWithdrawnIfTheParcelMoves":         {keyed, unknown, false, func(b *historyBundle, l Label) { b.history.add(l.TrackingNo, carrier.EventInTransit) }, VoidNone},
-		"AreWithdrawnIfALookupShowsTheLabel":   {both, unknown, false, (*historyBundle).hold, VoidNone},
-		"AreWithdrawnIfTheyWereTurnedAway":     {keyed, carrier.VoidResult{State: carrier.VoidUnknown, AccountFault: carrier.OutOfFunds}, false, (*historyBundle).hold, VoidNone},
-		"AreInDoubtIfTheyMayHaveSucceeded":     {keyed, unknown, false, (*historyBundle).hold, VoidInDoubt},
-		"AreRecordedIfALookupShowsTheirVoid":   {both, unknown, true, (*historyBundle).hold, VoidVoided},
-		"AreRecordedIfTrackingShowsTheirVoid":  {keyed, unknown, true, func(b *historyBundle, l Label) { b.history.add(l.TrackingNo, carrier.EventLabelVoided) }, VoidVoided},
-		"WaitWhileTheAccountIsPaused":          {keyed, unknown, false, func(b *historyBundle, _ Label) { b.pause("sim") }, VoidRequested},
-		"WaitWhileTrackingDoesNotKnowTheLabel": {keyed, unknown, false, func(b *historyBundle, _ Label) { b.history.notFound = true }, VoidRequested},
+		"AreWithdrawnIfTheParcelMoves":         {keyed, unknown, false, func(b *historyBundle, l query.Label) { b.history.add(l.TrackingNo, carrier.EventInTransit) }, void.None},
+		"AreWithdrawnIfALookupShowsTheLabel":   {both, unknown, false, (*historyBundle).hold, void.None},
+		"AreWithdrawnIfTheyWereTurnedAway":     {keyed, carrier.VoidResult{State: carrier.VoidUnknown, AccountFault: carrier.OutOfFunds}, false, (*historyBundle).hold, void.None},
+		"AreInDoubtIfTheyMayHaveSucceeded":     {keyed, unknown, false, (*historyBundle).hold, void.InDoubt},
+		"AreRecordedIfALookupShowsTheirVoid":   {both, unknown, true, (*historyBundle).hold, void.Voided},
+		"AreRecordedIfTrackingShowsTheirVoid":  {keyed, unknown, true, func(b *historyBundle, l query.Label) { b.history.add(l.TrackingNo, carrier.EventLabelVoided) }, void.Voided},
+		"WaitWhileTheAccountIsPaused":          {keyed, unknown, false, func(b *historyBundle, _ query.Label) { b.pause("sim") }, void.Requested},
+		"WaitWhileTrackingDoesNotKnowTheLabel": {keyed, unknown, false, func(b *historyBundle, _ query.Label) { b.history.notFound = true }, void.Requested},
 	} {
 		t.Run("AfterAFailedAttempt"+name, func(t *testing.T) {
 			t.Parallel()
@@ -225,7 +233,7 @@ func TestAutomaticVoids(t *testing.T) {
 			tt.happens(b, l)
 			err := b.sendVoid(t.Context(), l)
 			require.Equal(t, []any{tt.want, 1}, []any{b.current(l).VoidState, len(b.carrier.voids)})
-			if tt.want != VoidRequested {
+			if tt.want != void.Requested {
 				require.NoError(t, err)
 				return
 			}
@@ -233,18 +241,18 @@ func TestAutomaticVoids(t *testing.T) {
 			b.resume("sim")
 			b.history.notFound = false
 			require.NoError(t, b.sendVoid(t.Context(), l))
-			require.Equal(t, VoidVoided, b.current(l).VoidState)
+			require.Equal(t, void.Voided, b.current(l).VoidState)
 		})
 	}
 
-	for name, request := range map[string]func(*historyBundle, Label){
-		"AVoid": func(b *historyBundle, l Label) { b.change(l, Change{Void: true}) },
-		"ABulkVoid": func(b *historyBundle, l Label) {
-			_, err := b.box.VoidLabels(b.t.Context(), ownScope, idsOfLabels(l))
+	for name, request := range map[string]func(*historyBundle, query.Label){
+		"AVoid": func(b *historyBundle, l query.Label) { b.change(l, revise.Change{Void: true}) },
+		"ABulkVoid": func(b *historyBundle, l query.Label) {
+			_, err := b.box.Unused.Void(b.t.Context(), ownScope, idsOfLabels(l))
 			require.NoError(b.t, err)
 		},
-		"AReprint": func(b *historyBundle, l Label) {
-			b.buyWith(func(s *Submission) { s.Parcel, s.Parcel.LabelVersion, s.VoidPrevious = l.Parcel, 2, true })
+		"AReprint": func(b *historyBundle, l query.Label) {
+			b.buyWith(func(s *accept.Submission) { s.Parcel, s.Parcel.LabelVersion, s.VoidPrevious = l.Parcel, 2, true })
 		},
 	} {
 		t.Run("AreTakenOverBy"+name, func(t *testing.T) {
@@ -253,7 +261,7 @@ func TestAutomaticVoids(t *testing.T) {
 			request(b, l)
 			b.hold(l)
 			require.NoError(t, b.sendVoid(t.Context(), l))
-			require.Equal(t, VoidVoided, b.current(l).VoidState)
+			require.Equal(t, void.Voided, b.current(l).VoidState)
 		})
 	}
 }
@@ -266,21 +274,21 @@ func TestAutomaticVoidsAmidChanges(t *testing.T) {
 		t.Run(fmt.Sprint("Seed", seed), func(t *testing.T) {
 			t.Parallel()
 			random := rand.New(rand.NewPCG(seed, 52))
-			b := setupHistories(t, []carrier.Capabilities{keyed, both}[seed%2], 4, func(s *Tracking) { s.AutoVoidAfter, s.Delivery = 3*oneDay, seed%3 == 0 })
-			var labels []Label
+			b := setupHistories(t, []carrier.Capabilities{keyed, both}[seed%2], 4, func(s *tracking.Settings) { s.AutoVoidAfter, s.Delivery = 3*oneDay, seed%3 == 0 })
+			var labels []query.Label
 			for range 8 {
 				labels = append(labels, b.buyWith())
 			}
 			untouched, changing := labels[0], labels[1:]
 
-			var voiding Label
+			var voiding query.Label
 			var voidsDown bool
 			var sends, shownEvents int
 			kill, voided := func() {}, map[uuid.UUID]bool{}
 			b.history.onVoid = func(carrier.VoidRequest) *carrier.VoidResult {
 				sends++
 				now := b.current(voiding)
-				require.Equal(t, []any{false, uuid.Nil, "not_scanned", 0}, []any{now.Held, now.ManifestID, now.Scan.State, shownEvents})
+				require.Equal(t, []any{false, uuid.Nil(), "not_scanned", 0}, []any{now.Held, now.ManifestID, now.Scan.State, shownEvents})
 				require.Zero(t, b.count(`SELECT count(paused_by) FROM carrier_accounts`))
 				if voidsDown && random.IntN(4) > 0 {
 					return &carrier.VoidResult{State: carrier.VoidUnknown}
@@ -295,7 +303,7 @@ func TestAutomaticVoidsAmidChanges(t *testing.T) {
 				case 0:
 					b.history.add(l.TrackingNo, []carrier.EventKind{carrier.EventInTransit, carrier.EventAcceptancePending}[random.IntN(2)])
 				case 1, 2, 3:
-					b.change(l, Change{Held: new(random.IntN(2) == 0)})
+					b.change(l, revise.Change{Held: new(random.IntN(2) == 0)})
 				case 4:
 					b.manifest(l)
 				case 5:
@@ -346,11 +354,11 @@ func TestAutomaticVoidsAmidChanges(t *testing.T) {
 			}
 
 			require.Positive(t, sends)
-			require.Equal(t, VoidVoided, b.current(untouched).VoidState)
+			require.Equal(t, void.Voided, b.current(untouched).VoidState)
 			for _, l := range labels {
 				now := b.current(l)
-				require.NotEqual(t, VoidRequested, now.VoidState)
-				require.False(t, voided[l.ID] && now.VoidState == VoidNone && now.Scan.State != "scanned", "a voided label is offered for shipping")
+				require.NotEqual(t, void.Requested, now.VoidState)
+				require.False(t, voided[l.ID] && now.VoidState == void.None && now.Scan.State != "scanned", "a voided label is offered for shipping")
 			}
 		})
 	}
@@ -358,24 +366,24 @@ func TestAutomaticVoidsAmidChanges(t *testing.T) {
 
 func TestACancellationTracksItsLabelBeforeTheVoid(t *testing.T) {
 	t.Parallel()
-	b := setupHistories(t, keyed, 2, func(*Tracking) {})
+	b := setupHistories(t, keyed, 2, func(*tracking.Settings) {})
 	left, stayed := b.buyWith(), b.buyWith()
 	b.run()
 	endpoint := b.listen(left.CallerID)
 	b.history.add(left.TrackingNo, carrier.EventInTransit)
-	for _, l := range []Label{left, stayed} {
+	for _, l := range []query.Label{left, stayed} {
 		b.cancel(l.IntentID)
-		require.Equal(t, VoidRequested, b.current(l).VoidState)
+		require.Equal(t, void.Requested, b.current(l).VoidState)
 		require.NoError(t, b.sendVoid(t.Context(), l))
 	}
 	b.cancel(left.IntentID)
-	require.Equal(t, []string{VoidRefused, VoidVoided}, []string{b.current(left).VoidState, b.current(stayed).VoidState})
+	require.Equal(t, []string{void.Refused, void.Voided}, []string{b.current(left).VoidState, b.current(stayed).VoidState})
 	require.Equal(t, []string{"label.void_refused", "label.voided"}, b.announced(endpoint))
 	require.Len(t, b.carrier.voids, 1)
 	require.Equal(t, "scanned", b.intent(left.IntentID).LastReason)
-	require.Empty(t, b.unused(ownScope, UnusedFilter{}))
+	require.Empty(t, b.unused(ownScope, tracking.Filter{}))
 
-	b.change(left, Change{Void: true})
+	b.change(left, revise.Change{Void: true})
 	require.NoError(t, b.sendVoid(t.Context(), left))
-	require.Equal(t, VoidVoided, b.current(left).VoidState, "a deliberate void is sent")
+	require.Equal(t, void.Voided, b.current(left).VoidState, "a deliberate void is sent")
 }

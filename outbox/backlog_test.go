@@ -4,14 +4,20 @@ import (
 	"slices"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/rivertype"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/accept"
+	"waybill/outbox/fetch"
+	"waybill/outbox/jobs"
+	"waybill/outbox/machine"
+	"waybill/outbox/purchase"
+	"waybill/outbox/query"
 	"waybill/test/testdb"
 )
 
@@ -66,7 +72,7 @@ type planBundle struct {
 	explained *pgxpool.Pool
 	plans     func() []testdb.Plan
 
-	fetcher *Fetcher
+	fetcher *fetch.Fetcher
 	copied  int
 }
 
@@ -76,7 +82,7 @@ func setupPlans(t *testing.T) *planBundle {
 	explained, plans := testdb.Explained(t, url)
 	b := &planBundle{testBundle: setupOn(t, explained, newFakeCarrier(t, byLookup)), explained: explained, plans: plans}
 	b.db = testdb.Pool(t, url)
-	accounts := map[string]Account{"sim": {Carrier: &twoStepCarrier{fakeCarrier: b.carrier}, Timeout: time.Second * 20}}
+	accounts := map[string]purchase.Account{"sim": {Carrier: &twoStepCarrier{fakeCarrier: b.carrier}, Timeout: time.Second * 20}}
 	b.use(accounts)
 	b.fetcher = b.box.NewFetcher(accounts)
 	b.listen("fulfilment")
@@ -116,14 +122,14 @@ func (b *planBundle) everyStep() {
 	ctx := b.t.Context()
 	s, id := b.accepted()
 	require.NoError(b.t, b.work(id))
-	answer, err := b.box.Wait(ctx, b.accept(s))
+	answer, err := b.box.Waiter.Wait(ctx, b.accept(s))
 	require.NoError(b.t, err)
-	require.Equal(b.t, Final, answer.Kind)
+	require.Equal(b.t, accept.Final, answer.Kind)
 	label := testdb.Value[uuid.UUID](b.t, b.db, `SELECT label_id FROM labels WHERE intent_id = $1`, id)
-	require.NoError(b.t, b.fetcher.Work(ctx, &river.Job[FetchDocument]{
-		JobRow: &rivertype.JobRow{Attempt: 1}, Args: FetchDocument{LabelID: label, Carrier: "sim"},
+	require.NoError(b.t, b.fetcher.Work(ctx, &river.Job[jobs.FetchDocument]{
+		JobRow: &rivertype.JobRow{Attempt: 1}, Args: jobs.FetchDocument{LabelID: label, Carrier: "sim"},
 	}))
-	_, _, err = b.box.Download(ctx, s.CallerID, label, 1)
+	_, _, err = b.box.Documents.Label(ctx, s.CallerID, label, 1)
 	require.NoError(b.t, err)
 
 	_, err = b.box.Label(ctx, s.CallerID, label)
@@ -134,17 +140,17 @@ func (b *planBundle) everyStep() {
 	require.NoError(b.t, err)
 	next := s
 	next.Parcel.LabelVersion++
-	require.NoError(b.t, b.box.MayOrderSubmission(ctx, next))
+	require.NoError(b.t, b.box.Orders.MayOrder(ctx, next))
 
 	s.Key += "-again"
-	require.NotEqual(b.t, Accepted, b.accept(s).Kind, "the parcel is taken")
+	require.NotEqual(b.t, accept.Accepted, b.accept(s).Kind, "the parcel is taken")
 
 	b.carrier.will(soldButLost())
 	_, id = b.accepted()
 	b.workUntilSettled(id)
 
 	b.carrier.will(reply{answer: carrier.Result{Outcome: carrier.Rejected, Code: "bad_address"}})
-	require.Equal(b.t, Rejected, b.row(b.attempted()).State)
+	require.Equal(b.t, machine.Rejected, b.row(b.attempted()).State)
 
 	_, id = b.accepted()
 	_, err = b.box.Cancel(ctx, s.CallerID, id, "test")
@@ -152,7 +158,7 @@ func (b *planBundle) everyStep() {
 
 	id = b.parkOne()
 	require.NoError(b.t, b.work(id))
-	require.Equal(b.t, Purchased, b.row(id).State)
+	require.Equal(b.t, machine.Purchased, b.row(id).State)
 }
 
 // parkOne returns an order that stays parked until the dispatcher's next round.
@@ -211,14 +217,14 @@ func (b *planBundle) copyRows(more string, tables map[string]string) {
 // A rare value costs what it returns, even beside a common one, and even if the statistics say that both are common.
 func TestRareFiltersReadNoHistory(t *testing.T) {
 	t.Parallel()
-	b, ctx, page := setupPlans(t), t.Context(), Page{Limit: 1}
+	b, ctx, page := setupPlans(t), t.Context(), query.Page{Limit: 1}
 	b.buyWith()
 	b.exec(`VACUUM ANALYZE`)
 	b.copyRows(`'label_id', md5('label' || n), 'carrier', 'other', 'shop', 'large'`, map[string]string{"label_intents": `true`, "labels": `true`})
 	b.plans()
-	for _, f := range []LabelFilter{{Carrier: "sim"}, {Shop: "rare"}, {Shop: "large", Carrier: "sim"}, {Shop: "rare", Carrier: "other"}, {Shop: "large"}} {
+	for _, f := range []query.LabelFilter{{Carrier: "sim"}, {Shop: "rare"}, {Shop: "large", Carrier: "sim"}, {Shop: "rare", Carrier: "other"}, {Shop: "large"}} {
 		b.page("fulfilment", f, page)
-		_, _, err := b.box.Intents(ctx, "fulfilment", IntentFilter{Shop: f.Shop, Carrier: f.Carrier}, page)
+		_, _, err := b.box.Intents(ctx, "fulfilment", query.IntentFilter{Shop: f.Shop, Carrier: f.Carrier}, page)
 		require.NoError(t, err)
 		for _, plan := range b.plans() {
 			require.Less(t, plan.Buffers, copies/10, plan.Text)

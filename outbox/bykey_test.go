@@ -8,6 +8,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/machine"
 	"waybill/test/testdb"
 )
 
@@ -23,7 +24,7 @@ func TestLookupByKey(t *testing.T) {
 		b.carrier.will(soldButLost())
 		_, id := b.accepted()
 		b.workUntilSettled(id)
-		require.Equal(t, Purchased, b.row(id).State)
+		require.Equal(t, machine.Purchased, b.row(id).State)
 		require.Equal(t, 1, b.carrier.callCount())
 	})
 	t.Run("ResendsTheSameKeyAfterTheQuietPeriod", func(t *testing.T) {
@@ -38,7 +39,7 @@ func TestLookupByKey(t *testing.T) {
 			b.age(id, 31*time.Minute)
 		}
 		b.workUntilSettled(id)
-		require.Equal(t, Purchased, b.row(id).State)
+		require.Equal(t, machine.Purchased, b.row(id).State)
 		require.Len(t, b.carrier.calls, 2)
 		require.Equal(t, b.carrier.calls[0], b.carrier.calls[1])
 	})
@@ -49,7 +50,7 @@ func TestLookupByKey(t *testing.T) {
 		b.carrier.findErr = fmt.Errorf("no reprints are left: %w", carrier.ErrInconclusive)
 		_, id := b.accepted()
 		b.workUntilSettled(id)
-		require.Equal(t, SettledByPerson, b.row(id).SettledBy)
+		require.Equal(t, machine.SettledByPerson, b.row(id).SettledBy)
 		require.Equal(t, 1, b.carrier.finds)
 	})
 	t.Run("ACancelledLabelUsesUpTheKey", func(t *testing.T) {
@@ -61,11 +62,11 @@ func TestLookupByKey(t *testing.T) {
 		reference := b.carrier.calls[0].Reference
 		b.carrier.sold[reference] = []carrier.Label{{Reference: reference, Voided: true}}
 		b.workUntilSettled(id)
-		require.Equal(t, SettledByPerson, b.row(id).SettledBy)
+		require.Equal(t, machine.SettledByPerson, b.row(id).SettledBy)
 		delete(b.carrier.sold, reference)
 		b.again(id)
 		b.workUntilSettled(id)
-		require.Equal(t, Purchased, b.row(id).State)
+		require.Equal(t, machine.Purchased, b.row(id).State)
 		require.NotEqual(t, b.carrier.keys()[0], b.carrier.keys()[1], "the old key would return the cancelled label")
 	})
 	t.Run("ACallWithoutAKeyIsNotLookedUp", func(t *testing.T) {
@@ -77,7 +78,7 @@ func TestLookupByKey(t *testing.T) {
 		require.NoError(t, err)
 		b.expireLease(id)
 		require.NoError(t, b.work(id))
-		require.Equal(t, SettledByPerson, b.row(id).SettledBy)
+		require.Equal(t, machine.SettledByPerson, b.row(id).SettledBy)
 		require.Zero(t, b.carrier.finds)
 	})
 }

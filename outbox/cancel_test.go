@@ -4,12 +4,18 @@ import (
 	"net/http"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/outbox/internal/query"
+	"waybill/outbox/accept"
+	"waybill/outbox/machine"
+	"waybill/outbox/problem"
+	"waybill/outbox/query"
+	"waybill/outbox/recovery"
+	"waybill/outbox/settle"
+	"waybill/outbox/void"
 )
 
 func canVoid(caps carrier.Capabilities) carrier.Capabilities {
@@ -17,14 +23,14 @@ func canVoid(caps carrier.Capabilities) carrier.Capabilities {
 	return caps
 }
 
-func (b *testBundle) intent(id uuid.UUID) Intent {
+func (b *testBundle) intent(id uuid.UUID) query.Intent {
 	b.t.Helper()
 	intent, err := b.box.AnyIntent(b.t.Context(), id)
 	require.NoError(b.t, err)
 	return intent
 }
 
-func (b *testBundle) cancel(id uuid.UUID) Intent {
+func (b *testBundle) cancel(id uuid.UUID) query.Intent {
 	b.t.Helper()
 	intent, err := b.box.Cancel(b.t.Context(), "fulfilment", id, "")
 	require.NoError(b.t, err)
@@ -32,7 +38,7 @@ func (b *testBundle) cancel(id uuid.UUID) Intent {
 }
 
 // requireEnded checks a rejection's response, before and after its key is purged, and returns it.
-func (b *testBundle) requireEnded(s Submission, why EndReason) string {
+func (b *testBundle) requireEnded(s accept.Submission, why machine.EndReason) string {
 	b.t.Helper()
 	a := b.accept(s)
 	require.Equal(b.t, http.StatusUnprocessableEntity, a.Status)
@@ -41,19 +47,19 @@ func (b *testBundle) requireEnded(s Submission, why EndReason) string {
 	b.exec(`DELETE FROM idempotency_keys WHERE idem_key = $1`, s.Key)
 	require.Equal(b.t, string(a.Body), string(b.accept(s).Body))
 	s.Parcel.LabelVersion++
-	require.NoError(b.t, b.box.MayOrder(b.t.Context(), s.CallerID, s.Parcel))
+	require.NoError(b.t, b.box.Orders.MayOrder(b.t.Context(), accept.Submission{CallerID: s.CallerID, Parcel: s.Parcel}))
 	return string(a.Body)
 }
 
 // requireDiscarded checks that the intent's label is hidden from the caller's list and being voided.
-func (b *testBundle) requireDiscarded(id uuid.UUID, why EndReason) Label {
+func (b *testBundle) requireDiscarded(id uuid.UUID, why machine.EndReason) query.Label {
 	b.t.Helper()
 	label, err := b.box.AnyLabel(b.t.Context(), b.intent(id).DiscardedLabelID)
 	require.NoError(b.t, err)
 	require.Equal(b.t, why, label.Discarded)
-	require.Equal(b.t, VoidRequested, label.VoidState)
+	require.Equal(b.t, void.Requested, label.VoidState)
 	require.Equal(b.t, 1, b.count(`SELECT count(*) FROM river_job WHERE kind = 'void_label'`))
-	listed, _, err := b.box.Labels(b.t.Context(), label.CallerID, LabelFilter{}, Page{Limit: 10})
+	listed, _, err := b.box.Labels(b.t.Context(), label.CallerID, query.LabelFilter{}, query.Page{Limit: 10})
 	require.NoError(b.t, err)
 	require.NotContains(b.t, listed, label)
 	return label
@@ -68,10 +74,10 @@ func TestCancel(t *testing.T) {
 		b.carrier.will(reply{answer: notBought})
 		require.Error(t, b.work(id))
 		_, err := b.box.Cancel(t.Context(), "another", id, "")
-		require.ErrorIs(t, err, ErrNotFound)
+		require.ErrorIs(t, err, problem.ErrNotFound)
 		first := b.cancel(id)
 		require.NoError(t, b.work(id))
-		b.requireEnded(s, EndCancelled)
+		b.requireEnded(s, machine.EndCancelled)
 		require.Equal(t, first, b.cancel(id))
 		require.Zero(t, b.carrier.charges())
 	})
@@ -82,10 +88,10 @@ func TestCancel(t *testing.T) {
 		require.NoError(t, b.work(id))
 		s.Key, s.Parcel.LabelVersion, s.VoidPrevious = "v2", 2, true
 		id = b.accept(s).IntentID
-		b.carrier.onCall = func() { require.Equal(t, Pending, b.cancel(id).State) }
+		b.carrier.onCall = func() { require.Equal(t, machine.Pending, b.cancel(id).State) }
 		require.NoError(t, b.work(id))
-		b.requireDiscarded(id, EndCancelled)
-		b.requireEnded(s, EndCancelled)
+		b.requireDiscarded(id, machine.EndCancelled)
+		b.requireEnded(s, machine.EndCancelled)
 	})
 	t.Run("DuringThePreparationBuysNothing", func(t *testing.T) {
 		t.Parallel()
@@ -93,7 +99,7 @@ func TestCancel(t *testing.T) {
 		s, id := b.accepted()
 		c.onMade = func() { b.cancel(id) }
 		require.NoError(t, b.work(id))
-		b.requireEnded(s, EndCancelled)
+		b.requireEnded(s, machine.EndCancelled)
 		require.Zero(t, c.callCount())
 	})
 	for name, caps := range classes {
@@ -106,13 +112,13 @@ func TestCancel(t *testing.T) {
 			require.False(t, b.cancel(id).State.Final())
 			b.workOn(id, 5)
 			if name == "Blind" {
-				require.NoError(t, b.box.Settle(t.Context(), Settlement{
-					IntentID: id, Verdict: VerdictBought, Account: "SIM-1", Actor: "ops", Why: "invoice",
+				require.NoError(t, settleWithoutKey(t.Context(), b.box, settle.Settlement{
+					IntentID: id, Verdict: settle.Bought, Account: "SIM-1", Actor: "ops", Why: "invoice",
 					Label: &b.carrier.sold[query.Reference(s.Parcel)][0],
 				}))
 			}
-			b.requireDiscarded(id, EndCancelled)
-			b.requireEnded(s, EndCancelled)
+			b.requireDiscarded(id, machine.EndCancelled)
+			b.requireEnded(s, machine.EndCancelled)
 		})
 	}
 	t.Run("PrefersALookupToARepeat", func(t *testing.T) {
@@ -123,14 +129,14 @@ func TestCancel(t *testing.T) {
 		b.workOn(id, 1)
 		b.cancel(id)
 		b.workOn(id, 10)
-		b.requireEnded(s, EndCancelled)
+		b.requireEnded(s, machine.EndCancelled)
 		require.Equal(t, 1, b.carrier.callCount())
 	})
 	t.Run("AfterThePurchaseVoids", func(t *testing.T) {
 		t.Parallel()
 		b := setup(t, keyed)
 		id := b.attempted()
-		require.Equal(t, Purchased, b.cancel(id).State)
+		require.Equal(t, machine.Purchased, b.cancel(id).State)
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM labels WHERE void_state = 'requested'`))
 	})
 	t.Run("AfterARestoreLooksForTheLostLabel", func(t *testing.T) {
@@ -138,10 +144,10 @@ func TestCancel(t *testing.T) {
 		b := setup(t, byLookup)
 		s, id := b.accepted()
 		b.carrier.charge(carrier.Purchase{Reference: query.Reference(s.Parcel), Shipment: s.Shipment})
-		require.NoError(t, b.box.BeginRecovery(t.Context(), Recovery{LostSince: time.Now().Add(-time.Hour), Actor: "ops", Why: "restore"}))
-		require.Equal(t, Pending, b.cancel(id).State)
+		require.NoError(t, recoveries(b.box).Begin(t.Context(), recovery.Restore{LostSince: time.Now().Add(-time.Hour), Actor: "ops", Why: "restore"}))
+		require.Equal(t, machine.Pending, b.cancel(id).State)
 		b.workOn(id, 5)
-		b.requireDiscarded(id, EndCancelled)
+		b.requireDiscarded(id, machine.EndCancelled)
 	})
 }
 
@@ -152,12 +158,12 @@ func TestDeadline(t *testing.T) {
 			t.Parallel()
 			b := setup(t, keyed)
 			if paused {
-				require.NoError(t, b.box.Accounts().Pause(t.Context(), "sim", "ops", "test"))
+				require.NoError(t, b.box.Accounts.Pause(t.Context(), "sim", "ops", "test"))
 			}
 			s := submission()
 			s.BuyBy = time.Now().Add(-time.Second)
 			require.NoError(t, b.work(b.accept(s).IntentID))
-			b.requireEnded(s, EndExpired)
+			b.requireEnded(s, machine.EndExpired)
 			require.Zero(t, b.carrier.callCount())
 		})
 	}
@@ -169,7 +175,7 @@ func TestDeadline(t *testing.T) {
 		b.workOn(id, 1)
 		b.exec(`UPDATE label_intents SET buy_by = now()`)
 		b.workOn(id, 5)
-		require.Equal(t, Purchased, b.row(id).State)
+		require.Equal(t, machine.Purchased, b.row(id).State)
 	})
 	t.Run("PassesDuringThePreparation", func(t *testing.T) {
 		t.Parallel()
@@ -177,7 +183,7 @@ func TestDeadline(t *testing.T) {
 		s, id := b.accepted()
 		c.onMade = func() { b.exec(`UPDATE label_intents SET buy_by = now()`) }
 		b.workOn(id, 5)
-		b.requireEnded(s, EndExpired)
+		b.requireEnded(s, machine.EndExpired)
 		require.Zero(t, c.callCount())
 	})
 }

@@ -7,12 +7,16 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/accept"
 	"waybill/outbox/internal/dispatch/policy"
+	"waybill/outbox/machine"
+	"waybill/outbox/purchase"
+	"waybill/outbox/query"
 )
 
 // decisions returns the timeline's entries about choices.
@@ -40,7 +44,7 @@ func TestShortThrottleIsWaitedOut(t *testing.T) {
 	for range 3 {
 		requireSnooze(t, b.work(id))
 	}
-	other := b.parked(func(o *Submission) { o.Fallbacks = s.Fallbacks })
+	other := b.parked(func(o *accept.Submission) { o.Fallbacks = s.Fallbacks })
 	require.Equal(t, "throttled", b.waiting(other).Reason)
 	require.Empty(t, b.released())
 	b.age(id, time.Minute)
@@ -112,12 +116,12 @@ func TestRefusedChoiceIsNotTriedAgain(t *testing.T) {
 	id := b.accept(s).IntentID
 	b.carrier.will(reply{answer: rejected})
 	b.workOn(id, 4)
-	require.Equal(t, Waiting{Reason: "paused", Carrier: "spare"}, b.waiting(id))
+	require.Equal(t, query.Waiting{Reason: "paused", Carrier: "spare"}, b.waiting(id))
 	require.Empty(t, b.released())
 	b.resume("spare")
 	spare.will(reply{answer: rejected})
 	require.NoError(t, b.work(id))
-	require.Equal(t, EndRefused, b.intent(id).End)
+	require.Equal(t, machine.EndRefused, b.intent(id).End)
 	require.Equal(t, 1, b.carrier.callCount())
 }
 
@@ -128,7 +132,7 @@ func TestEachChoiceHasOneCallBudget(t *testing.T) {
 	b.always(notBought)
 	spare.will(slices.Repeat([]reply{{answer: notBought}}, 20)...)
 	b.workOn(id, 40)
-	require.Equal(t, EndUnavailable, b.intent(id).End)
+	require.Equal(t, machine.EndUnavailable, b.intent(id).End)
 	require.Equal(t, []int{7, 7}, []int{b.carrier.callCount(), spare.callCount()})
 }
 
@@ -136,13 +140,13 @@ func TestEachChoiceHasOneCallBudget(t *testing.T) {
 func setupCheapest(t *testing.T, dear func(carrier.Carrier) carrier.Carrier) (*testBundle, *fakeCarrier, uuid.UUID) {
 	t.Helper()
 	b, spare := setup(t, blind, frozen), newFakeCarrier(t, blind)
-	b.use(map[string]Account{
+	b.use(map[string]purchase.Account{
 		"sim":   {Carrier: dear(b.carrier), Timeout: time.Second},
 		"spare": {Carrier: quoting{spare, "spare", 600}, Timeout: time.Second, RequestsPerMinute: slowRate},
 	})
 	b.exec(`INSERT INTO carrier_request_slots VALUES ('spare', now())`)
 	s := submission()
-	s.Fallbacks = &Fallbacks{Choices: []Choice{{Carrier: "spare", Shipment: s.Shipment}}, Cheapest: true}
+	s.Fallbacks = &accept.Fallbacks{Choices: []accept.Choice{{Carrier: "spare", Shipment: s.Shipment}}, Cheapest: true}
 	return b, spare, b.accept(s).IntentID
 }
 
@@ -192,8 +196,8 @@ func TestQueuedOrderReturnsToAResumedAccount(t *testing.T) {
 	t.Parallel()
 	b, spare, _ := setupCheapest(t, func(c carrier.Carrier) carrier.Carrier { return c })
 	b.pause("sim")
-	id := b.parked(func(s *Submission) {
-		s.Fallbacks = &Fallbacks{Choices: []Choice{{Carrier: "spare", Shipment: s.Shipment}}}
+	id := b.parked(func(s *accept.Submission) {
+		s.Fallbacks = &accept.Fallbacks{Choices: []accept.Choice{{Carrier: "spare", Shipment: s.Shipment}}}
 	})
 	require.Equal(t, "spare", b.intent(id).Carrier)
 	require.Empty(t, b.released())
@@ -207,7 +211,7 @@ func TestCheapestReturnsToARecoveredCarrier(t *testing.T) {
 	t.Parallel()
 	b, spare, s := setupFailover(t, blind)
 	s.Fallbacks.Cheapest = true
-	order := func() Intent {
+	order := func() query.Intent {
 		next := submission()
 		next.Fallbacks = s.Fallbacks
 		id := b.accept(next).IntentID
@@ -218,7 +222,7 @@ func TestCheapestReturnsToARecoveredCarrier(t *testing.T) {
 	}
 	spare.will(slices.Repeat([]reply{{answer: unknown}}, policy.DefaultDoubtBudget/2)...)
 	for range policy.DefaultDoubtBudget / 2 {
-		require.Equal(t, InDoubt, order().State)
+		require.Equal(t, machine.InDoubt, order().State)
 	}
 	during := order()
 	require.Equal(t, "sim", during.Carrier)
@@ -227,7 +231,7 @@ func TestCheapestReturnsToARecoveredCarrier(t *testing.T) {
 	b.dispatch() // It probes the account.
 	for range 2 {
 		after := order()
-		require.Equal(t, []any{Purchased, "spare"}, []any{after.State, after.Carrier})
+		require.Equal(t, []any{machine.Purchased, "spare"}, []any{after.State, after.Carrier})
 	}
 }
 
@@ -235,8 +239,8 @@ func TestOneOrderMovesForATrial(t *testing.T) {
 	t.Parallel()
 	b, _, _ := setupCheapest(t, func(c carrier.Carrier) carrier.Carrier { return c })
 	b.exec(`INSERT INTO carrier_accounts (carrier, fault, fault_at, trial_at) VALUES ('sim', 'out_of_funds', now() - interval '1 hour', now() + interval '1 minute')`)
-	withSpare := func(s *Submission) {
-		s.Fallbacks = &Fallbacks{Choices: []Choice{{Carrier: "spare", Shipment: s.Shipment}}}
+	withSpare := func(s *accept.Submission) {
+		s.Fallbacks = &accept.Fallbacks{Choices: []accept.Choice{{Carrier: "spare", Shipment: s.Shipment}}}
 	}
 	first, second, third := b.parked(withSpare), b.parked(withSpare), b.parked(withSpare)
 	b.age(first, time.Hour)
@@ -275,14 +279,14 @@ func (r recovering) Rates(ctx context.Context, s carrier.Shipment) ([]carrier.Ra
 func setupOutage(t *testing.T) (b *testBundle, quoteErr *error, order func() uuid.UUID) {
 	t.Helper()
 	b, quoteErr = setup(t, blind), new(errPlanted)
-	b.use(map[string]Account{
+	b.use(map[string]purchase.Account{
 		"sim":   {Carrier: recovering{quoting{b.carrier, "sim", 600}, quoteErr}, Timeout: time.Second},
 		"spare": {Carrier: quoting{newFakeCarrier(t, blind), "spare", 2900}, Timeout: time.Second, RatePerSecond: 0.001},
 	})
 	b.exec(`INSERT INTO dispatch_accounts (carrier, memory) VALUES ('spare', jsonb_build_object('last_purchase', now()))`)
 	return b, quoteErr, func() uuid.UUID {
 		s := submission()
-		s.Fallbacks = &Fallbacks{Choices: []Choice{{Carrier: "spare", Shipment: s.Shipment}}, Cheapest: true}
+		s.Fallbacks = &accept.Fallbacks{Choices: []accept.Choice{{Carrier: "spare", Shipment: s.Shipment}}, Cheapest: true}
 		id := b.accept(s).IntentID
 		requireSnooze(t, b.work(id))
 		b.exec(`
@@ -315,7 +319,7 @@ func TestWaitingOrderQuotesARecoveredCarrier(t *testing.T) {
 	b.age(first, time.Hour)
 	for _, id := range []uuid.UUID{second, third} {
 		b.workOn(id, 3)
-		require.Equal(t, []any{Purchased, "sim"}, []any{b.row(id).State, b.intent(id).Carrier})
+		require.Equal(t, []any{machine.Purchased, "sim"}, []any{b.row(id).State, b.intent(id).Carrier})
 	}
 }
 
@@ -335,7 +339,7 @@ func TestBatchIsBoughtAsItIsQuoted(t *testing.T) {
 	t.Parallel()
 	b, _, first := setupCheapest(t, func(c carrier.Carrier) carrier.Carrier { return c })
 	s := submission()
-	s.Fallbacks = &Fallbacks{Choices: []Choice{{Carrier: "spare", Shipment: s.Shipment}}, Cheapest: true}
+	s.Fallbacks = &accept.Fallbacks{Choices: []accept.Choice{{Carrier: "spare", Shipment: s.Shipment}}, Cheapest: true}
 	second := b.accept(s).IntentID
 	b.exec(`UPDATE label_intents SET created_at = now()`)
 	b.requireParks(first)
@@ -348,7 +352,7 @@ func TestBatchIsBoughtAsItIsQuoted(t *testing.T) {
 		b.exec(`UPDATE carrier_request_slots SET last_at = now()`)
 		_ = b.work(first)
 	}
-	require.Equal(t, Purchased, b.row(first).State)
+	require.Equal(t, machine.Purchased, b.row(first).State)
 }
 
 func TestQuietPeriodCountsFromTheLastResponse(t *testing.T) {

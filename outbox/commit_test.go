@@ -13,6 +13,10 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 
+	"waybill/outbox/accept"
+	"waybill/outbox/machine"
+	"waybill/outbox/problem"
+	"waybill/outbox/settle"
 	"waybill/test/testdb"
 )
 
@@ -94,8 +98,8 @@ func TestLostCommit(t *testing.T) {
 			cut.armed.Store(true)
 			s, id := b.accepted()
 			require.EqualValues(t, 1, cut.cuts.Load())
-			require.Equal(t, row{State: Pending, KeyState: "started", Jobs: 1}, b.row(id))
-			require.Equal(t, InProgress, b.accept(s).Kind)
+			require.Equal(t, row{State: machine.Pending, KeyState: "started", Jobs: 1}, b.row(id))
+			require.Equal(t, accept.InProgress, b.accept(s).Kind)
 		})
 
 		t.Run("AcceptWithoutPatience/"+applied, func(t *testing.T) {
@@ -103,11 +107,11 @@ func TestLostCommit(t *testing.T) {
 			b, cut := setupCut(t, time.Nanosecond)
 			cut.armed.Store(true)
 			s := submission()
-			_, err := b.box.Accept(t.Context(), s)
-			require.ErrorIs(t, err, ErrUnavailable)
-			want := map[bool]AnswerKind{false: Accepted, true: InProgress}[after]
+			_, err := b.box.Orders.Accept(t.Context(), s)
+			require.ErrorIs(t, err, problem.ErrUnavailable)
+			want := map[bool]accept.AnswerKind{false: accept.Accepted, true: accept.InProgress}[after]
 			require.Eventually(t, func() bool { // a backend that lost its client ends a moment later
-				a, err := b.box.Accept(t.Context(), s)
+				a, err := b.box.Orders.Accept(t.Context(), s)
 				return err == nil && a.Kind == want
 			}, 10*time.Second, time.Millisecond)
 			require.Equal(t, 1, b.count(`SELECT count(*) FROM label_intents`))
@@ -121,7 +125,7 @@ func TestLostCommit(t *testing.T) {
 			cut.armed.Store(true)
 			require.NoError(t, b.work(id))
 			require.EqualValues(t, 1, cut.cuts.Load())
-			require.Equal(t, row{State: Purchased, Attempts: 1, Calls: 1, KeyState: "completed", Labels: 1}, b.row(id))
+			require.Equal(t, row{State: machine.Purchased, Attempts: 1, Calls: 1, KeyState: "completed", Labels: 1}, b.row(id))
 			require.Equal(t, 1, b.carrier.callCount())
 		})
 
@@ -135,7 +139,7 @@ func TestLostCommit(t *testing.T) {
 			cut.armed.Store(true)
 			require.NoError(t, b.work(id))
 			require.EqualValues(t, 1, cut.cuts.Load())
-			require.Equal(t, row{State: Purchased, Attempts: 1, Calls: 1, KeyState: "completed", Labels: 1}, b.row(id))
+			require.Equal(t, row{State: machine.Purchased, Attempts: 1, Calls: 1, KeyState: "completed", Labels: 1}, b.row(id))
 		})
 
 		t.Run("Complete/"+applied, func(t *testing.T) {
@@ -145,7 +149,7 @@ func TestLostCommit(t *testing.T) {
 			b.carrier.onCall = func() { cut.armed.Store(true) }
 			require.NoError(t, b.work(id))
 			require.EqualValues(t, 1, cut.cuts.Load())
-			require.Equal(t, row{State: Purchased, Attempts: 1, Calls: 1, KeyState: "completed", Labels: 1}, b.row(id))
+			require.Equal(t, row{State: machine.Purchased, Attempts: 1, Calls: 1, KeyState: "completed", Labels: 1}, b.row(id))
 			require.Equal(t, 1, b.carrier.callCount())
 			require.Zero(t, b.count(`SELECT count(*) FROM carrier_calls`))
 		})
@@ -157,11 +161,11 @@ func TestLostCommit(t *testing.T) {
 			b.carrier.will(reply{answer: unknown})
 			require.NoError(t, b.work(id))
 			cut.armed.Store(true)
-			require.NoError(t, b.box.Settle(t.Context(), Settlement{
-				IntentID: id, Verdict: VerdictTryAgain, Actor: "ops", Why: "the carrier's list shows nothing",
+			require.NoError(t, settleWithoutKey(t.Context(), b.box, settle.Settlement{
+				IntentID: id, Verdict: settle.TryAgain, Actor: "ops", Why: "the carrier's list shows nothing",
 			}))
 			require.EqualValues(t, 1, cut.cuts.Load())
-			require.Equal(t, Pending, b.row(id).State)
+			require.Equal(t, machine.Pending, b.row(id).State)
 			require.Equal(t, 1, b.count(`SELECT count(*) FROM carrier_calls WHERE kind = 'settle'`))
 		})
 	}
@@ -187,7 +191,7 @@ func TestCommitUnderWayIsWaitedFor(t *testing.T) {
 		cut.armed.Store(true)
 		_, id := b.accepted()
 		require.EqualValues(t, 1, cut.cuts.Load())
-		require.Equal(t, row{State: Pending, KeyState: "started", Jobs: 1}, b.row(id))
+		require.Equal(t, row{State: machine.Pending, KeyState: "started", Jobs: 1}, b.row(id))
 	})
 
 	t.Run("Complete", func(t *testing.T) {
@@ -198,7 +202,7 @@ func TestCommitUnderWayIsWaitedFor(t *testing.T) {
 		b.carrier.onCall = func() { cut.armed.Store(true) }
 		require.NoError(t, b.work(id))
 		require.EqualValues(t, 1, cut.cuts.Load())
-		require.Equal(t, row{State: Purchased, Attempts: 1, Calls: 1, KeyState: "completed", Labels: 1}, b.row(id))
+		require.Equal(t, row{State: machine.Purchased, Attempts: 1, Calls: 1, KeyState: "completed", Labels: 1}, b.row(id))
 		require.Zero(t, b.count(`SELECT count(*) FROM carrier_calls`))
 	})
 
@@ -210,11 +214,11 @@ func TestCommitUnderWayIsWaitedFor(t *testing.T) {
 		require.NoError(t, b.work(id))
 		slowCommits(b, "carrier_calls")
 		cut.armed.Store(true)
-		require.NoError(t, b.box.Settle(t.Context(), Settlement{
-			IntentID: id, Verdict: VerdictTryAgain, Actor: "ops", Why: "the carrier's list shows nothing",
+		require.NoError(t, settleWithoutKey(t.Context(), b.box, settle.Settlement{
+			IntentID: id, Verdict: settle.TryAgain, Actor: "ops", Why: "the carrier's list shows nothing",
 		}))
 		require.EqualValues(t, 1, cut.cuts.Load())
-		require.Equal(t, Pending, b.row(id).State)
+		require.Equal(t, machine.Pending, b.row(id).State)
 	})
 }
 
@@ -241,6 +245,6 @@ func TestBoughtOutlastsAReadOnlyServer(t *testing.T) {
 	require.NoError(t, tx.Commit(t.Context()))
 	b.db.Reset()
 	require.NoError(t, <-done)
-	require.Equal(t, Purchased, b.row(id).State)
+	require.Equal(t, machine.Purchased, b.row(id).State)
 	require.Equal(t, 1, b.carrier.callCount())
 }

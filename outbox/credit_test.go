@@ -7,6 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/machine"
 )
 
 func TestASaleLetsTheNextPurchaseGoUncounted(t *testing.T) {
@@ -15,7 +16,7 @@ func TestASaleLetsTheNextPurchaseGoUncounted(t *testing.T) {
 	afterSale := func(t *testing.T, caps carrier.Capabilities) *testBundle {
 		t.Helper()
 		b := setup(t, caps, frozen, func(c *Config) { c.AccountRefresh = time.Hour })
-		require.Equal(t, Purchased, b.row(b.attempted()).State)
+		require.Equal(t, machine.Purchased, b.row(b.attempted()).State)
 		require.EqualValues(t, 1, b.batches(routeStep))
 		return b
 	}
@@ -25,7 +26,7 @@ func TestASaleLetsTheNextPurchaseGoUncounted(t *testing.T) {
 		b := afterSale(t, byLookup)
 		returned := b.batches("account")
 		for range 3 {
-			require.Equal(t, Purchased, b.row(b.attempted()).State)
+			require.Equal(t, machine.Purchased, b.row(b.attempted()).State)
 		}
 		require.EqualValues(t, 1, b.batches(routeStep))
 		require.Equal(t, returned, b.batches("account"))
@@ -34,7 +35,7 @@ func TestASaleLetsTheNextPurchaseGoUncounted(t *testing.T) {
 		t.Parallel()
 		b := afterSale(t, keyed)
 		b.carrier.will(reply{answer: carrier.Result{Outcome: carrier.Rejected, Code: "bad_address"}})
-		require.Equal(t, Rejected, b.row(b.attempted()).State)
+		require.Equal(t, machine.Rejected, b.row(b.attempted()).State)
 		b.attempted()
 		require.EqualValues(t, 2, b.batches(routeStep))
 	})

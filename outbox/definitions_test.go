@@ -2,17 +2,17 @@ package outbox
 
 import (
 	"testing"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/contract/shippable"
-	"waybill/outbox/internal/query"
-	"waybill/outbox/internal/void"
+	"waybill/outbox/query"
+	"waybill/outbox/shippable"
+	"waybill/outbox/void"
 )
 
-var voidStates = []string{VoidNone, VoidRequested, VoidVoided, VoidRefused, VoidInDoubt}
+var voidStates = []string{void.None, void.Requested, void.Voided, void.Refused, void.InDoubt}
 
 const setVoidState = `UPDATE labels SET void_state = $1, voided_at = CASE WHEN $1 = 'voided' THEN now() END, void_requested_at = now()`
 

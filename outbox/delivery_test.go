@@ -5,12 +5,18 @@ import (
 	"slices"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/internal/operations/archive/archivetest"
+	"waybill/outbox/accept"
+	"waybill/outbox/problem"
+	"waybill/outbox/purchase"
+	"waybill/outbox/query"
+	"waybill/outbox/tracking"
+	"waybill/outbox/void"
+	"waybill/storage/archive/archivetest"
 )
 
 // historyCarrier shows that a label was created, and then the events that a test adds.
@@ -61,43 +67,43 @@ type historyBundle struct {
 	*trackingBundle
 
 	history  *historyCarrier
-	settings Tracking
-	voider   *Voider
+	settings tracking.Settings
+	voider   *void.Voider
 }
 
-func setupHistories(t *testing.T, caps carrier.Capabilities, batchSize int, change func(*Tracking)) *historyBundle {
+func setupHistories(t *testing.T, caps carrier.Capabilities, batchSize int, change func(*tracking.Settings)) *historyBundle {
 	t.Helper()
 	base, pieces := setupPieces(t, caps)
 	c := &trackingCarrier{piecesCarrier: pieces, batchSize: batchSize}
 	b := &historyBundle{
 		trackingBundle: &trackingBundle{testBundle: base, account: c},
 		history:        &historyCarrier{trackingCarrier: c, events: map[string][]carrier.Event{}},
-		settings:       Tracking{DailyRequests: 100_000, FirstCheckAfter: 12 * time.Hour, UnusedAfter: 3 * oneDay, Horizon: 20 * oneDay},
+		settings:       tracking.Settings{DailyRequests: 100_000, FirstCheckAfter: 12 * time.Hour, UnusedAfter: 3 * oneDay, Horizon: 20 * oneDay},
 	}
 	b.restart(change)
 	return b
 }
 
 // restart replaces the workers, with changed settings unless change is nil.
-func (b *historyBundle) restart(change func(*Tracking)) {
+func (b *historyBundle) restart(change func(*tracking.Settings)) {
 	b.t.Helper()
 	if change != nil {
 		change(&b.settings)
 	}
-	accounts := map[string]Account{"sim": {Carrier: b.history, Timeout: 20 * time.Second, Tracking: b.settings}}
+	accounts := map[string]purchase.Account{"sim": {Carrier: b.history, Timeout: 20 * time.Second, Tracking: b.settings}}
 	tracker, err := b.box.NewTracker(accounts)
 	require.NoError(b.t, err)
 	b.tracker, b.voider = tracker, b.box.NewVoider(accounts)
 }
 
-func (b *historyBundle) tracking(l Label) LabelTracking {
+func (b *historyBundle) tracking(l query.Label) query.Tracking {
 	b.t.Helper()
 	tracking, err := b.box.LabelTracking(b.t.Context(), l.CallerID, l.ID)
 	require.NoError(b.t, err)
 	return tracking
 }
 
-func followed(s *Tracking) { s.Delivery = true }
+func followed(s *tracking.Settings) { s.Delivery = true }
 
 func TestDeliveryStatus(t *testing.T) {
 	t.Parallel()
@@ -139,7 +145,7 @@ func TestDeliveryStatus(t *testing.T) {
 		require.ElementsMatch(t, []string{"label.scanned", "tracking.in_transit", "tracking.out_for_delivery", "tracking.exception", "tracking.delivered"},
 			b.announced(named))
 		_, err := b.box.LabelTracking(t.Context(), "stranger", l.ID)
-		require.ErrorIs(t, err, ErrNotFound)
+		require.ErrorIs(t, err, problem.ErrNotFound)
 	})
 
 	t.Run("IsFinalOnlyWhenEveryPieceHasArrived", func(t *testing.T) {
@@ -202,19 +208,19 @@ func TestDeliveryStatus(t *testing.T) {
 		require.Len(t, b.run(), 1)
 		require.Equal(t, carrier.StatusInTransit, b.current(l).DeliveryStatus)
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM label_tracking JOIN label_intents AS i USING (intent_id) WHERE ordered_at = i.created_at`))
-		b.exec(`UPDATE tracking_accounts SET newest_id = $1`, uuid.Max)
-		b.restart(func(s *Tracking) { s.Delivery = false })
+		b.exec(`UPDATE tracking_accounts SET newest_id = $1`, uuid.Max())
+		b.restart(func(s *tracking.Settings) { s.Delivery = false })
 		require.Empty(t, b.after(oneDay))
 		require.Equal(t, []any{carrier.DeliveryStatus(""), time.Time{}}, []any{b.current(l).DeliveryStatus, b.tracking(l).NextCheckAt})
-		require.Zero(t, b.count(`SELECT count(*) FROM tracking_accounts WHERE newest_id = $1`, uuid.Max), "a change restarts the fast cursor")
+		require.Zero(t, b.count(`SELECT count(*) FROM tracking_accounts WHERE newest_id = $1`, uuid.Max()), "a change restarts the fast cursor")
 
-		_, err := b.box.NewTracker(map[string]Account{"sim": {Carrier: b.account, Tracking: Tracking{DailyRequests: 1, Delivery: true}}})
+		_, err := b.box.NewTracker(map[string]purchase.Account{"sim": {Carrier: b.account, Tracking: tracking.Settings{DailyRequests: 1, Delivery: true}}})
 		require.ErrorContains(t, err, "reports only the first scan")
 	})
 
 	t.Run("LeavesTheBudgetToUnscannedLabels", func(t *testing.T) {
 		t.Parallel()
-		b := setupHistories(t, keyed, 1, func(s *Tracking) { s.Delivery, s.DailyRequests = true, 5 })
+		b := setupHistories(t, keyed, 1, func(s *tracking.Settings) { s.Delivery, s.DailyRequests = true, 5 })
 		moving := b.buyWith()
 		b.history.add(moving.TrackingNo, carrier.EventInTransit)
 		b.after(oneDay)
@@ -228,21 +234,21 @@ func TestDeliveryStatus(t *testing.T) {
 		t.Parallel()
 		b := setupHistories(t, keyed, 10, followed)
 		first, waiting, foreign, second := b.buyWith(), b.buyWith(), b.buyWith(byOther), b.buyWith()
-		for _, l := range []Label{first, foreign, second} {
+		for _, l := range []query.Label{first, foreign, second} {
 			b.history.add(l.TrackingNo, carrier.EventDelivered)
 		}
 		b.after(oneDay)
-		list := func(f LabelFilter, p Page) []uuid.UUID {
+		list := func(f query.LabelFilter, p query.Page) []uuid.UUID {
 			ids, _ := b.page("fulfilment", f, p)
 			return ids
 		}
-		delivered := LabelFilter{DeliveryStatus: carrier.StatusDelivered}
-		require.Equal(t, idsOfLabels(first, second), list(delivered, Page{Limit: 5}))
-		require.Equal(t, idsOfLabels(second), list(delivered, Page{Limit: 5, After: first.ID}))
+		delivered := query.LabelFilter{DeliveryStatus: carrier.StatusDelivered}
+		require.Equal(t, idsOfLabels(first, second), list(delivered, query.Page{Limit: 5}))
+		require.Equal(t, idsOfLabels(second), list(delivered, query.Page{Limit: 5, After: first.ID}))
 		delivered.From = b.current(waiting).BoughtAt
-		require.Equal(t, idsOfLabels(second), list(delivered, Page{Limit: 5}))
-		require.Equal(t, idsOfLabels(waiting), list(LabelFilter{DeliveryStatus: carrier.StatusPreTransit, OrderID: waiting.Parcel.OrderID}, Page{Limit: 5}))
-		require.Empty(t, list(LabelFilter{DeliveryStatus: carrier.StatusDelivered, TrackingNo: waiting.TrackingNo}, Page{Limit: 5}))
+		require.Equal(t, idsOfLabels(second), list(delivered, query.Page{Limit: 5}))
+		require.Equal(t, idsOfLabels(waiting), list(query.LabelFilter{DeliveryStatus: carrier.StatusPreTransit, OrderID: waiting.Parcel.OrderID}, query.Page{Limit: 5}))
+		require.Empty(t, list(query.LabelFilter{DeliveryStatus: carrier.StatusDelivered, TrackingNo: waiting.TrackingNo}, query.Page{Limit: 5}))
 	})
 
 	t.Run("IsErasedAndArchivedWithItsOrder", func(t *testing.T) {
@@ -254,7 +260,7 @@ func TestDeliveryStatus(t *testing.T) {
 		b.history.add(kept.TrackingNo, carrier.EventInTransit)
 		b.after(oneDay)
 		require.Equal(t, 2, b.count(places))
-		b.must(b.box.EraseOrder(t.Context(), "", erased.Parcel.Order(), "ops", "asked"))
+		b.must(b.box.Maintenance.EraseOrder(t.Context(), "", erased.Parcel.Order(), "ops", "asked"))
 		require.Equal(t, 1, b.count(places))
 
 		b.exec(archivetest.Backdate)
@@ -271,7 +277,7 @@ func TestDeliveryStatus(t *testing.T) {
 		events := b.tracking(kept).Histories[0].Events
 		require.Len(t, events, 3)
 		require.False(t, slices.ContainsFunc(events, func(e carrier.Event) bool { return e.Location+e.Description != "" }))
-		ids, _ := b.page("fulfilment", LabelFilter{DeliveryStatus: carrier.StatusDelivered, TrackingNo: kept.TrackingNo}, Page{Limit: 5})
+		ids, _ := b.page("fulfilment", query.LabelFilter{DeliveryStatus: carrier.StatusDelivered, TrackingNo: kept.TrackingNo}, query.Page{Limit: 5})
 		require.Equal(t, idsOfLabels(kept), ids)
 	})
 }
@@ -279,13 +285,13 @@ func TestDeliveryStatus(t *testing.T) {
 func TestPrepaidAccountsReportEveryService(t *testing.T) {
 	t.Parallel()
 	b := setupHistories(t, keyed, 5, nil)
-	express := func(s *Submission) { s.Shipment.Service = "express" }
+	express := func(s *accept.Submission) { s.Shipment.Service = "express" }
 	earlier := b.buyWith(express)
-	b.buyWith(express, func(s *Submission) { s.Shipment.Return = true })
+	b.buyWith(express, func(s *accept.Submission) { s.Shipment.Return = true })
 	b.after(4 * oneDay)
-	require.Empty(t, b.unused(ownScope, UnusedFilter{}))
-	b.restart(func(s *Tracking) { s.Prepaid = true })
+	require.Empty(t, b.unused(ownScope, tracking.Filter{}))
+	b.restart(func(s *tracking.Settings) { s.Prepaid = true })
 	later := b.buyWith(express)
 	b.after(4 * oneDay)
-	require.Equal(t, idsOfLabels(earlier, later), b.unused(ownScope, UnusedFilter{}))
+	require.Equal(t, idsOfLabels(earlier, later), b.unused(ownScope, tracking.Filter{}))
 }

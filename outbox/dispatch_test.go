@@ -5,16 +5,21 @@ import (
 	"errors"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/rivertype"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/accept"
 	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/dispatch/policy"
-	"waybill/outbox/internal/purchase"
+	"waybill/outbox/jobs"
+	"waybill/outbox/machine"
+	"waybill/outbox/purchase"
+	"waybill/outbox/query"
+	"waybill/outbox/revise"
 	"waybill/test/testdb"
 )
 
@@ -28,19 +33,19 @@ func frozen(c *Config) {
 const slowRate = 0.2
 
 // setupLimited returns a bundle whose account allows one request per call of nextSlot, and none yet.
-func setupLimited(t *testing.T, caps carrier.Capabilities) (*testBundle, map[string]Account) {
+func setupLimited(t *testing.T, caps carrier.Capabilities) (*testBundle, map[string]purchase.Account) {
 	t.Helper()
 	b := setup(t, caps, frozen)
-	accounts := map[string]Account{"sim": {Carrier: b.carrier, Timeout: time.Second, RequestsPerMinute: slowRate}}
+	accounts := map[string]purchase.Account{"sim": {Carrier: b.carrier, Timeout: time.Second, RequestsPerMinute: slowRate}}
 	b.use(accounts)
 	b.exec(`INSERT INTO carrier_request_slots VALUES ('sim', now())`)
 	return b, accounts
 }
 
-func (b *testBundle) use(accounts map[string]Account) {
+func (b *testBundle) use(accounts map[string]purchase.Account) {
 	b.t.Helper()
 	var err error
-	b.buyer, err = b.box.NewBuyer(accounts)
+	b.buyer, err = b.box.Purchases.NewWorker(accounts)
 	require.NoError(b.t, err)
 }
 
@@ -54,7 +59,7 @@ func (b *testBundle) dispatch() {
 }
 
 // parked accepts an order and works its job, which must be parked.
-func (b *testBundle) parked(changes ...func(*Submission)) uuid.UUID {
+func (b *testBundle) parked(changes ...func(*accept.Submission)) uuid.UUID {
 	b.t.Helper()
 	s := submission()
 	for _, change := range changes {
@@ -84,24 +89,24 @@ func (b *testBundle) released() []uuid.UUID {
 func (b *testBundle) inFlight() (uuid.UUID, *purchase.Pass) {
 	b.t.Helper()
 	_, id := b.accepted()
-	p, err := b.buyer.worker.Route(b.t.Context(), jobOf(b.t.Context(), b.db, id))
+	p, err := b.buyer.Route(b.t.Context(), jobOf(b.t.Context(), b.db, id))
 	require.NoError(b.t, err)
 	return id, p
 }
 
 func (b *testBundle) finish(id uuid.UUID, p *purchase.Pass) error {
-	return b.buyer.worker.UsePass(b.t.Context(), jobOf(b.t.Context(), b.db, id), p)
+	return b.buyer.UsePass(b.t.Context(), jobOf(b.t.Context(), b.db, id), p)
 }
 
 func (b *testBundle) pause(name string) {
-	require.NoError(b.t, b.box.Accounts().Pause(b.t.Context(), name, "ops", "test"))
+	require.NoError(b.t, b.box.Accounts.Pause(b.t.Context(), name, "ops", "test"))
 }
 
 func (b *testBundle) resume(name string) {
-	require.NoError(b.t, b.box.Accounts().Resume(b.t.Context(), name, "ops", "test"))
+	require.NoError(b.t, b.box.Accounts.Resume(b.t.Context(), name, "ops", "test"))
 }
 
-func (b *testBundle) waiting(id uuid.UUID) Waiting {
+func (b *testBundle) waiting(id uuid.UUID) query.Waiting {
 	b.t.Helper()
 	return b.intent(id).Waiting
 }
@@ -113,8 +118,8 @@ func (b *testBundle) requireNothingHeld() {
 	}
 }
 
-func from(caller string, p Priority) func(*Submission) {
-	return func(s *Submission) { s.CallerID, s.Priority = caller, p }
+func from(caller string, p query.Priority) func(*accept.Submission) {
+	return func(s *accept.Submission) { s.CallerID, s.Priority = caller, p }
 }
 
 func TestParkedOrdersCostNothing(t *testing.T) {
@@ -126,11 +131,11 @@ func TestParkedOrdersCostNothing(t *testing.T) {
 	const versions = `SELECT (SELECT xmin::text::bigint FROM dispatch_tickets) + (SELECT xmin::text::bigint + xmax::text::bigint FROM dispatch_accounts)`
 	before := b.count(versions)
 	require.Empty(t, b.released())
-	require.Zero(t, b.must(b.box.RequeueOrphans(t.Context())))
+	require.Zero(t, b.must(requeueOrphans(t.Context(), b.box)))
 	require.Equal(t, before, b.count(versions), "nothing was written or locked")
-	require.Equal(t, Waiting{Reason: "paused", Carrier: "sim"}, b.waiting(id))
-	require.NoError(t, b.box.Gauge(t.Context()))
-	require.Equal(t, 1, b.box.Parked())
+	require.Equal(t, query.Waiting{Reason: "paused", Carrier: "sim"}, b.waiting(id))
+	require.NoError(t, b.box.Maintenance.Gauge(t.Context()))
+	require.Equal(t, 1, b.box.Maintenance.Parked())
 
 	b.resume("sim")
 	require.Equal(t, []uuid.UUID{id}, b.released())
@@ -145,24 +150,24 @@ func TestLostTicketIsRequeued(t *testing.T) {
 	b.pause("sim")
 	id := b.parked()
 	b.exec(`DELETE FROM dispatch_tickets; UPDATE idempotency_keys SET created_at = now() - interval '1 hour'`)
-	require.Equal(t, 1, b.must(b.box.RequeueOrphans(t.Context())))
+	require.Equal(t, 1, b.must(requeueOrphans(t.Context(), b.box)))
 	b.requireParks(id)
 }
 
 func TestOrderOfService(t *testing.T) {
 	t.Parallel()
 	b, _ := setupLimited(t, byLookup)
-	low := b.parked(from("a", PriorityLow))
+	low := b.parked(from("a", query.PriorityLow))
 	a1, a2, a3 := b.parked(from("a", "")), b.parked(from("a", "")), b.parked(from("a", ""))
-	b1 := b.parked(from("b", PriorityNormal))
-	packer := b.parked(from("c", PriorityHigh))
+	b1 := b.parked(from("b", query.PriorityNormal))
+	packer := b.parked(from("c", query.PriorityHigh))
 	_, open := b.accepted()
 	b.claimed(open)
 	b.expireLease(open)
 	b.requireParks(open)
 
 	spacing := policy.Limits{RequestsPerMinute: slowRate}.Spacing()
-	require.Equal(t, Waiting{Reason: "request_limit", Carrier: "sim", Ahead: 1, Estimate: 2 * spacing}, b.waiting(packer))
+	require.Equal(t, query.Waiting{Reason: "request_limit", Carrier: "sim", Ahead: 1, Estimate: 2 * spacing}, b.waiting(packer))
 	require.Equal(t, 5, b.waiting(a3).Ahead)
 	require.Equal(t, 3, b.waiting(b1).Ahead)
 	require.Empty(t, b.released())
@@ -184,21 +189,21 @@ func TestNewOrderDoesNotOvertake(t *testing.T) {
 // A worker that starts on a large backlog would otherwise buy nothing until it has parked all of it.
 func TestReleasedOrderIsFetchedBeforeTheBacklog(t *testing.T) {
 	t.Parallel()
-	for _, priority := range []Priority{PriorityNormal, PriorityLow} {
+	for _, priority := range []query.Priority{query.PriorityNormal, query.PriorityLow} {
 		t.Run(string(priority), func(t *testing.T) {
 			t.Parallel()
 			b, _ := setupLimited(t, keyed)
-			first := b.parked(func(s *Submission) { s.Priority = priority })
+			first := b.parked(func(s *accept.Submission) { s.Priority = priority })
 			_, backlog := b.accepted()
 			packer := submission()
-			packer.Priority = PriorityHigh
+			packer.Priority = query.PriorityHigh
 			urgent := b.accept(packer).IntentID
 			b.nextSlot()
 			b.dispatch()
 
 			ids := testdb.Column[uuid.UUID](t, b.db, `
 				SELECT (args ->> 'intent_id')::uuid FROM river_job WHERE queue = $1 AND state = 'available' AND scheduled_at <= now()
-				ORDER BY priority, scheduled_at, id`, SharedQueue) // River's order
+				ORDER BY priority, scheduled_at, id`, jobs.SharedQueue) // River's order
 			require.Equal(t, []uuid.UUID{urgent, first, backlog}, ids)
 		})
 	}
@@ -221,7 +226,7 @@ func TestWithdrawalWakesAParkedOrder(t *testing.T) {
 	b := setup(t, keyed)
 	b.pause("sim")
 	cancelled := b.parked()
-	expiring := b.parked(func(s *Submission) { s.BuyBy = time.Now().Add(time.Hour) })
+	expiring := b.parked(func(s *accept.Submission) { s.BuyBy = time.Now().Add(time.Hour) })
 	require.Equal(t, 1, b.count(`SELECT count(*) FROM dispatch_tickets AS t JOIN label_intents AS i ON i.buy_by = t.wake_at`))
 	_, err := b.box.Cancel(t.Context(), "fulfilment", cancelled, "")
 	require.NoError(t, err)
@@ -229,7 +234,7 @@ func TestWithdrawalWakesAParkedOrder(t *testing.T) {
 	require.ElementsMatch(t, []uuid.UUID{cancelled, expiring}, b.released())
 	require.NoError(t, b.work(cancelled))
 	require.NoError(t, b.work(expiring))
-	require.Equal(t, EndExpired, b.intent(expiring).End)
+	require.Equal(t, machine.EndExpired, b.intent(expiring).End)
 	require.Zero(t, b.carrier.callCount())
 	b.requireNothingHeld()
 }
@@ -261,7 +266,7 @@ func TestRequestLimitCountsEveryRequest(t *testing.T) {
 
 	b.exec(`DELETE FROM dispatch_tickets`)
 	b.nextSlot()
-	permit, err := other.box.dispatcher.Quote(t.Context(), other.box.purchases.Limits(accounts["sim"]))
+	permit, err := other.box.dispatcher.Quote(t.Context(), other.box.Purchases.Limits(accounts["sim"]))
 	require.NoError(t, err)
 	ctx, err := permit.Reserve(t.Context(), 0)
 	require.NoError(t, err)
@@ -278,7 +283,7 @@ func TestRequestLimitCountsEveryRequest(t *testing.T) {
 func TestPurchaseWaitsForASlotAfterItsQuote(t *testing.T) {
 	t.Parallel()
 	b := setup(t, blind, frozen)
-	b.use(map[string]Account{"sim": {Carrier: quoting{b.carrier, "sim", 600}, Timeout: time.Second, RequestsPerMinute: slowRate}})
+	b.use(map[string]purchase.Account{"sim": {Carrier: quoting{b.carrier, "sim", 600}, Timeout: time.Second, RequestsPerMinute: slowRate}})
 	s := submission()
 	s.Shipment.MaxCostCents = new(int64(600))
 	id := b.accept(s).IntentID
@@ -290,7 +295,7 @@ func TestPurchaseWaitsForASlotAfterItsQuote(t *testing.T) {
 func TestLeaseCoversTheWaitForSlots(t *testing.T) {
 	t.Parallel()
 	b := setup(t, blind, frozen)
-	b.use(map[string]Account{"sim": {Carrier: b.carrier, Timeout: time.Second, RequestsPerMinute: 1}})
+	b.use(map[string]purchase.Account{"sim": {Carrier: b.carrier, Timeout: time.Second, RequestsPerMinute: 1}})
 	b.carrier.onCall = func() {
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM idempotency_keys WHERE locked_until > now() + interval '4 minutes'`))
 	}
@@ -304,16 +309,16 @@ func TestWaitForARecovery(t *testing.T) {
 	id := b.parked()
 	require.NoError(t, b.box.CheckCommits(t.Context()))
 	b.exec(`UPDATE database_lineage SET lost_reason = 'loaded from a dump'`)
-	require.Equal(t, Waiting{Reason: "lost_commits", Carrier: "sim"}, b.waiting(id))
+	require.Equal(t, query.Waiting{Reason: "lost_commits", Carrier: "sim"}, b.waiting(id))
 }
 
 func TestQuoteYieldsToWaitingOrders(t *testing.T) {
 	t.Parallel()
 	b, _ := setupLimited(t, keyed)
-	account := Account{Carrier: quoting{b.carrier, "sim", 600}, Timeout: time.Second, RequestsPerMinute: slowRate}
+	account := purchase.Account{Carrier: quoting{b.carrier, "sim", 600}, Timeout: time.Second, RequestsPerMinute: slowRate}
 	rates := func() error {
 		b.nextSlot()
-		_, err := b.box.Rates(t.Context(), account, submission().Shipment)
+		_, err := b.box.Purchases.Rates(t.Context(), account, submission().Shipment)
 		return err
 	}
 	require.NoError(t, rates())
@@ -370,7 +375,7 @@ func TestConcurrencyThatIsStoredOverABreak(t *testing.T) {
 				SET memory = memory || jsonb_build_object('trust', $1::int, 'proven', $1::int, 'trust_at', now() - interval '10 minutes')`, sold)
 
 			restarted := setupOn(t, b.db, b.carrier)
-			restarted.use(map[string]Account{"sim": {Carrier: b.carrier, Timeout: 20 * time.Second, Configuration: tt.configuration}})
+			restarted.use(map[string]purchase.Account{"sim": {Carrier: b.carrier, Timeout: 20 * time.Second, Configuration: tt.configuration}})
 			for range tt.want {
 				restarted.inFlight()
 			}
@@ -386,7 +391,7 @@ func TestUnreadableBatchIsBounded(t *testing.T) {
 	var running []uuid.UUID
 	for range 30 {
 		_, id := b.accepted()
-		if _, err := b.buyer.worker.Route(t.Context(), jobOf(t.Context(), b.db, id)); err == nil {
+		if _, err := b.buyer.Route(t.Context(), jobOf(t.Context(), b.db, id)); err == nil {
 			running = append(running, id)
 		}
 	}
@@ -452,14 +457,14 @@ func TestVoidWaitsBehindOrders(t *testing.T) {
 	s, bought := b.accepted()
 	require.NoError(t, b.work(bought))
 	label := b.intent(bought).LabelID
-	_, err := b.box.Revise(t.Context(), s.CallerID, label, Change{Void: true}, nil)
+	_, err := b.box.Revisions.Revise(t.Context(), s.CallerID, label, revise.Change{Void: true}, nil)
 	require.NoError(t, err)
 	b.exec(`UPDATE labels SET void_requested_at = now() - interval '1 minute'`)
-	job := &river.Job[VoidLabel]{JobRow: &rivertype.JobRow{ID: int64(b.count(`SELECT id FROM river_job`)), Attempt: 2}}
-	job.Args = VoidLabel{LabelID: label, Carrier: "sim"}
+	job := &river.Job[jobs.VoidLabel]{JobRow: &rivertype.JobRow{ID: int64(b.count(`SELECT id FROM river_job`)), Attempt: 2}}
+	job.Args = jobs.VoidLabel{LabelID: label, Carrier: "sim"}
 	voider := b.box.NewVoider(accounts)
 	require.ErrorIs(t, voider.Work(t.Context(), job), dispatch.Parked)
-	require.Zero(t, b.must(b.box.RequeueOrphans(t.Context())))
+	require.Zero(t, b.must(requeueOrphans(t.Context(), b.box)))
 
 	for _, want := range []uuid.UUID{b.parked(), label} {
 		b.nextSlot()
@@ -475,11 +480,11 @@ func TestVoidWaitsBehindOrders(t *testing.T) {
 func TestRatePerSecondAppliesToEachWorker(t *testing.T) {
 	t.Parallel()
 	b := setup(t, keyed)
-	b.use(map[string]Account{"sim": {Carrier: b.carrier, Timeout: time.Second, RatePerSecond: 0.001}})
+	b.use(map[string]purchase.Account{"sim": {Carrier: b.carrier, Timeout: time.Second, RatePerSecond: 0.001}})
 	b.exec(`INSERT INTO worker_heartbeats SELECT gen_random_uuid(), 1, now() + interval '1 hour' FROM generate_series(1, 2)`)
 	b.dispatch()
 	b.attempted()
-	require.Equal(t, Waiting{Reason: "purchase_rate", Carrier: "sim", Estimate: 500 * time.Second}, b.waiting(b.parked()))
+	require.Equal(t, query.Waiting{Reason: "purchase_rate", Carrier: "sim", Estimate: 500 * time.Second}, b.waiting(b.parked()))
 }
 
 func TestDispatcherRunsByItself(t *testing.T) {

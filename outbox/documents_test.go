@@ -4,13 +4,19 @@ import (
 	"context"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/document"
-	"waybill/document/documenttest"
+	"waybill/outbox/accept"
+	"waybill/outbox/fetch"
+	"waybill/outbox/maintenance"
+	"waybill/outbox/problem"
+	"waybill/outbox/purchase"
+	"waybill/outbox/recovery"
+	"waybill/storage/document"
+	"waybill/storage/document/documenttest"
 )
 
 func setupObjects(t *testing.T) (*testBundle, *documenttest.Memory) {
@@ -26,7 +32,7 @@ func (b *testBundle) must(n int, err error) int {
 }
 
 func (b *testBundle) documentError(id uuid.UUID) error {
-	_, err := b.box.Document(b.t.Context(), "fulfilment", id)
+	_, _, err := b.box.Documents.Label(b.t.Context(), "fulfilment", id, 1)
 	return err
 }
 
@@ -41,13 +47,13 @@ func TestObjectStorage(t *testing.T) {
 	objects.Down.Store(true)
 	_, kept := b.sold()
 	require.NoError(t, b.documentError(kept))
-	require.ErrorIs(t, b.documentError(uploaded), ErrUnavailable)
-	_, err := b.box.Documents().Move(t.Context())
+	require.ErrorIs(t, b.documentError(uploaded), problem.ErrUnavailable)
+	_, err := b.box.Documents.Files.Move(t.Context())
 	require.Error(t, err)
 	require.Equal(t, 1, b.count(inPostgres))
 
 	objects.Down.Store(false)
-	require.Equal(t, 1, b.must(b.box.Documents().Move(t.Context())))
+	require.Equal(t, 1, b.must(b.box.Documents.Files.Move(t.Context())))
 	require.Zero(t, b.count(inPostgres))
 	require.NoError(t, b.documentError(kept))
 	require.NoError(t, objects.Put(t.Context(), objects.Keys()[0], []byte("corrupt")))
@@ -63,12 +69,12 @@ func TestOrphanedObjects(t *testing.T) {
 		require.NoError(t, objects.Put(t.Context(), key, []byte("x")))
 	}
 	b.exec(`UPDATE label_documents SET object_key = $1`, old+"_used")
-	store := b.box.Documents()
+	store := b.box.Documents.Files
 	require.Zero(t, b.must(store.FindOrphans(t.Context())), "objects that predate the database are not its own")
 	b.exec(`UPDATE maintenance_cursors SET orphans_after = ''`)
-	require.NoError(t, b.box.BeginRecovery(t.Context(), Recovery{LostSince: time.Now().Add(-time.Hour), Actor: "ops", Why: "restore"}))
+	require.NoError(t, recoveries(b.box).Begin(t.Context(), recovery.Restore{LostSince: time.Now().Add(-time.Hour), Actor: "ops", Why: "restore"}))
 	require.Zero(t, b.must(store.FindOrphans(t.Context())))
-	b.must(b.box.EndRecovery(t.Context(), "ops", "done"))
+	b.must(recoveries(b.box).End(t.Context(), "ops", "done"))
 	require.Equal(t, 3, b.must(store.FindOrphans(t.Context())))
 	require.Zero(t, b.must(store.FindOrphans(t.Context())))
 	require.Equal(t, 1, b.must(store.DeleteObjects(t.Context())))
@@ -94,7 +100,7 @@ func TestForms(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b, c, _ := setupTwoSteps(t)
-			fetcher := b.box.NewFetcher(map[string]Account{"sim": {Carrier: formCarrier{c}, Timeout: time.Second}})
+			fetcher := b.box.NewFetcher(map[string]purchase.Account{"sim": {Carrier: formCarrier{c}, Timeout: time.Second}})
 			label := *dearLabel()
 			label.Forms = []carrier.Form{form}
 			c.will(reply{answer: carrier.Result{Outcome: carrier.Bought, Label: &label}})
@@ -102,21 +108,21 @@ func TestForms(t *testing.T) {
 			if name == "Linked" {
 				requireSnooze(t, fetchOnce(t, fetcher, id))
 				require.NoError(t, b.documentError(id))
-				_, err := b.box.Forms(t.Context(), s.CallerID, id)
-				require.ErrorIs(t, err, ErrDocumentDue)
+				_, err := b.box.Documents.Forms(t.Context(), s.CallerID, id)
+				require.ErrorIs(t, err, fetch.ErrDue)
 			}
 			require.NoError(t, fetchOnce(t, fetcher, id))
-			forms, err := b.box.Forms(t.Context(), s.CallerID, id)
+			forms, err := b.box.Documents.Forms(t.Context(), s.CallerID, id)
 			require.NoError(t, err)
 			require.Equal(t, []document.File{{LabelID: id, No: 1, Kind: form.Kind, Format: carrier.PDF, Copies: 1}}, forms)
-			doc, err := b.box.Form(t.Context(), s.CallerID, id, 1)
+			doc, err := b.box.Documents.Form(t.Context(), s.CallerID, id, 1)
 			require.NoError(t, err)
 			require.Equal(t, invoiceForm().Document, doc)
-			_, err = b.box.Form(t.Context(), "another", id, 1)
-			require.ErrorIs(t, err, ErrNotFound)
-			b.must(b.box.ExpireDocuments(t.Context(), -time.Minute))
-			_, err = b.box.Form(t.Context(), s.CallerID, id, 1)
-			require.ErrorIs(t, err, ErrDocumentExpired)
+			_, err = b.box.Documents.Form(t.Context(), "another", id, 1)
+			require.ErrorIs(t, err, problem.ErrNotFound)
+			b.must(b.box.Maintenance.ExpireDocuments(t.Context(), -time.Minute))
+			_, err = b.box.Documents.Form(t.Context(), s.CallerID, id, 1)
+			require.ErrorIs(t, err, fetch.ErrExpired)
 		})
 	}
 }
@@ -128,10 +134,10 @@ func TestRetention(t *testing.T) {
 		t.Parallel()
 		b, objects := setupObjects(t)
 		_, label := b.sold()
-		require.Zero(t, b.must(b.box.ExpireDocuments(t.Context(), time.Hour)))
-		require.Equal(t, 1, b.must(b.box.ExpireDocuments(t.Context(), -time.Minute)))
-		require.ErrorIs(t, b.documentError(label), ErrDocumentExpired)
-		b.must(b.box.Documents().DeleteObjects(t.Context()))
+		require.Zero(t, b.must(b.box.Maintenance.ExpireDocuments(t.Context(), time.Hour)))
+		require.Equal(t, 1, b.must(b.box.Maintenance.ExpireDocuments(t.Context(), -time.Minute)))
+		require.ErrorIs(t, b.documentError(label), fetch.ErrExpired)
+		b.must(b.box.Documents.Files.DeleteObjects(t.Context()))
 		require.Empty(t, objects.Keys())
 		require.Equal(t, 1, b.count(addresses))
 	})
@@ -140,13 +146,13 @@ func TestRetention(t *testing.T) {
 		b := setup(t, keyed)
 		_, pending := b.accepted()
 		b.sold()
-		b.must(b.box.ExpirePersonalData(t.Context(), time.Hour))
+		b.must(b.box.Maintenance.ExpirePersonalData(t.Context(), time.Hour))
 		require.Equal(t, 2, b.count(addresses))
-		b.must(b.box.ExpirePersonalData(t.Context(), 0))
+		b.must(b.box.Maintenance.ExpirePersonalData(t.Context(), 0))
 		require.Equal(t, 1, b.count(addresses))
 		require.NoError(t, b.work(pending))
 		require.Equal(t, "2 Elm St", b.carrier.calls[1].Shipment.ShipTo.Street1)
-		require.Equal(t, 1, b.must(b.box.ExpirePersonalData(t.Context(), 0)))
+		require.Equal(t, 1, b.must(b.box.Maintenance.ExpirePersonalData(t.Context(), 0)))
 		require.Zero(t, b.count(addresses))
 	})
 	t.Run("EraseOrder", func(t *testing.T) {
@@ -154,21 +160,21 @@ func TestRetention(t *testing.T) {
 		b, _, s := setupFailover(t, keyed)
 		s.Parcel = s.Parcel.WithOrder("shop", "#1", true)
 		id := b.accept(s).IntentID
-		_, err := b.box.EraseOrder(t.Context(), "shop", "#1", "ops", "request")
-		require.ErrorIs(t, err, ErrUnresolved)
-		_, err = b.box.EraseOrder(t.Context(), "", "#1", "ops", "request")
-		require.ErrorIs(t, err, ErrNotFound)
+		_, err := b.box.Maintenance.EraseOrder(t.Context(), "shop", "#1", "ops", "request")
+		require.ErrorIs(t, err, maintenance.ErrUnresolved)
+		_, err = b.box.Maintenance.EraseOrder(t.Context(), "", "#1", "ops", "request")
+		require.ErrorIs(t, err, problem.ErrNotFound)
 		require.NoError(t, b.work(id))
 		before := b.accept(s)
 		for range 2 {
-			require.Equal(t, 1, b.must(b.box.EraseOrder(t.Context(), "shop", "#1", "ops", "request")))
+			require.Equal(t, 1, b.must(b.box.Maintenance.EraseOrder(t.Context(), "shop", "#1", "ops", "request")))
 		}
 		require.Zero(t, b.count(addresses))
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM audit_log WHERE subject = 'shop #1'`))
-		require.ErrorIs(t, b.documentError(before.LabelID), ErrDocumentExpired)
+		require.ErrorIs(t, b.documentError(before.LabelID), fetch.ErrExpired)
 		b.exec(`DELETE FROM idempotency_keys`)
 		require.Equal(t, before.Body, b.accept(s).Body)
 		s.Key = "another"
-		require.Equal(t, ParcelLabelled, b.accept(withBody(s, "another")).Kind)
+		require.Equal(t, accept.ParcelLabelled, b.accept(withBody(s, "another")).Kind)
 	})
 }

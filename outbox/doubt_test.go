@@ -7,14 +7,18 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/internal/contract/connector"
+	"waybill/carrier/connector"
+	"waybill/outbox/accept"
 	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/dispatch/policy"
+	"waybill/outbox/machine"
+	"waybill/outbox/purchase"
+	"waybill/outbox/query"
 )
 
 // probed is a carrier that records its quotes.
@@ -60,11 +64,11 @@ func TestOverItsDoubtBudgetAnAccountGetsNoOrders(t *testing.T) {
 	require.Equal(t, calls, b.carrier.callCount())
 
 	health := func() policy.Health {
-		all, err := b.box.Accounts().List(t.Context())
+		all, err := b.box.Accounts.List(t.Context())
 		require.NoError(t, err)
 		return all[0].Health
 	}
-	require.NoError(t, b.box.Accounts().Register(t.Context(), "sim", 0))
+	require.NoError(t, b.box.Accounts.Register(t.Context(), "sim", 0))
 	require.Equal(t, []any{policy.Down, "too many orders are in doubt"}, []any{health().State, health().Cause})
 	require.WithinDuration(t, time.Now().Add(4*time.Minute), health().NextTrial, time.Minute)
 
@@ -72,7 +76,7 @@ func TestOverItsDoubtBudgetAnAccountGetsNoOrders(t *testing.T) {
 	require.Equal(t, policy.Recovering, health().State)
 	require.Equal(t, []uuid.UUID{waiting}, b.released())
 	require.NoError(t, b.work(waiting))
-	require.Equal(t, Purchased, b.intent(waiting).State)
+	require.Equal(t, machine.Purchased, b.intent(waiting).State)
 	require.Zero(t, health())
 	require.Equal(t, 1, b.count(`SELECT count(*) FROM audit_log WHERE subject = 'sim'`))
 }
@@ -81,9 +85,9 @@ func TestAProbeEndsTheBackoff(t *testing.T) {
 	t.Parallel()
 	b := setup(t, blind)
 	c := &probed{fakeCarrier: b.carrier, err: errors.New("503")}
-	b.use(map[string]Account{"sim": {Carrier: c, Timeout: time.Second}})
+	b.use(map[string]purchase.Account{"sim": {Carrier: c, Timeout: time.Second}})
 	b.exhaustDoubt()
-	packer := b.parked(func(s *Submission) { s.Priority = PriorityHigh })
+	packer := b.parked(func(s *accept.Submission) { s.Priority = query.PriorityHigh })
 	bulk := b.parked()
 
 	require.Empty(t, slices.Concat(b.released(), b.released()))
@@ -101,7 +105,7 @@ func TestAProbeQuotesASaleRatherThanTheFailingOrder(t *testing.T) {
 	t.Parallel()
 	b := setup(t, blind)
 	c := &probed{fakeCarrier: b.carrier}
-	b.use(map[string]Account{"sim": {Carrier: c, Timeout: time.Second}})
+	b.use(map[string]purchase.Account{"sim": {Carrier: c, Timeout: time.Second}})
 	sold := submission()
 	sold.Shipment.WeightG++
 	require.NoError(t, b.work(b.accept(sold).IntentID))
@@ -118,7 +122,7 @@ func TestAnOrdersLastCallIsNotSpentOnATrial(t *testing.T) {
 			t.Parallel()
 			b := setup(t, byLookup)
 			c := &probed{fakeCarrier: b.carrier}
-			b.use(map[string]Account{"sim": {Carrier: c, Timeout: time.Second}})
+			b.use(map[string]purchase.Account{"sim": {Carrier: c, Timeout: time.Second}})
 			b.carrier.will(slices.Repeat([]reply{neverSold()}, 3)...)
 			_, id := b.accepted()
 			for i := 0; i < 10 && b.carrier.callCount() < 2; i++ {
@@ -142,7 +146,7 @@ func TestAnOrdersLastCallIsNotSpentOnATrial(t *testing.T) {
 			}
 			require.Equal(t, []uuid.UUID{id}, b.released())
 			require.NoError(t, b.work(id))
-			require.Equal(t, Purchased, b.intent(id).State)
+			require.Equal(t, machine.Purchased, b.intent(id).State)
 		})
 	}
 }
@@ -171,7 +175,7 @@ func TestAConnectorWithoutRatesIsProbedToo(t *testing.T) {
 	t.Parallel()
 	b := setup(t, blind)
 	c := &rateless{fakeCarrier: b.carrier, err: context.DeadlineExceeded}
-	b.use(map[string]Account{"sim": {Carrier: c, Timeout: time.Second}})
+	b.use(map[string]purchase.Account{"sim": {Carrier: c, Timeout: time.Second}})
 	b.exhaustDoubt()
 	bulk := b.parked()
 
@@ -188,7 +192,7 @@ func TestSearchesThatDeliverUseNoDoubtBudget(t *testing.T) {
 	for range policy.DefaultDoubtBudget - 2 {
 		b.carrier.will(soldButLost())
 		require.NoError(t, b.work(b.id))
-		require.Equal(t, Purchased, b.step().State)
+		require.Equal(t, machine.Purchased, b.step().State)
 		b.order, b.id = b.accepted()
 	}
 }
@@ -232,7 +236,7 @@ func TestChargesThatAnOutageSpoilsStopTheAccount(t *testing.T) {
 	b := setup(t, canVoid(keyed))
 	for _, outage := range []bool{false, true} {
 		for range policy.DefaultDoubtBudget / 2 {
-			label := &carrier.Label{ID: uuid.NewString(), Cost: carrier.Money{Cents: 600, Currency: "USD"}, Failure: "No label."}
+			label := &carrier.Label{ID: uuid.New().String(), Cost: carrier.Money{Cents: 600, Currency: "USD"}, Failure: "No label."}
 			b.carrier.will(reply{answer: carrier.Result{Outcome: carrier.Unknown, Code: carrier.CodePaidButFailed, Label: label, Outage: outage}})
 			b.attempted()
 		}

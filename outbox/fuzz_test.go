@@ -5,8 +5,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"waybill/outbox/internal/waiters"
 )
@@ -24,10 +23,10 @@ func FuzzSettledIDs(f *testing.F) {
 		if len(found) > strings.Count(garbage, ",")+1 {
 			t.Fatalf("%d ids in %q", len(found), garbage)
 		}
-		id, err := uuid.FromBytes(raw)
-		if err != nil {
+		if len(raw) != len(uuid.UUID{}) {
 			return
 		}
+		id := uuid.UUID(raw)
 		name := base64.RawURLEncoding.EncodeToString(id[:])
 		want := slices.Concat(found, []uuid.UUID{id}, found)
 		if got := waiters.ParsePayload(garbage + "," + name + "," + garbage); !slices.Equal(got, want) {

@@ -4,10 +4,14 @@ import (
 	"strconv"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
+
+	"waybill/outbox/machine"
+	"waybill/outbox/query"
+	"waybill/outbox/void"
 )
 
 // grantsLease reports whether the database gives the intent's lease to a worker that declares the schema. A
@@ -63,10 +67,10 @@ func TestARefusedOrderWaitsForANewerWorker(t *testing.T) {
 	b := setup(t, keyed)
 	_, id := b.accepted()
 	require.False(t, b.grantsLease(id, ""))
-	require.Equal(t, Waiting{Reason: "worker_outdated", Carrier: "sim"}, b.waiting(id))
+	require.Equal(t, query.Waiting{Reason: "worker_outdated", Carrier: "sim"}, b.waiting(id))
 	b.expireLease(id)
 	require.NoError(t, b.work(id))
-	require.Equal(t, Purchased, b.row(id).State)
+	require.Equal(t, machine.Purchased, b.row(id).State)
 	require.Zero(t, value(b.box.cfg.Metrics.purchase.Takeovers))
 }
 
@@ -108,7 +112,7 @@ func TestThisWorkerRefusesALaterOrder(t *testing.T) {
 			requireSnooze(t, b.work(id))
 			require.Equal(t, "worker_outdated", b.waiting(id).Reason)
 			require.Zero(t, b.row(id).Calls)
-			require.Equal(t, EndCancelled, b.cancel(id).End)
+			require.Equal(t, machine.EndCancelled, b.cancel(id).End)
 			require.Zero(t, b.carrier.callCount())
 		})
 	}
@@ -121,5 +125,5 @@ func TestAnOldWorkerCannotKeepACancelledLabel(t *testing.T) {
 	// A schema 17 worker can have a call in flight during the upgrade, and does not read the mark on the key.
 	b.carrier.onCall = func() { b.exec(`UPDATE label_intents SET cancelled_by = 'shop'`) }
 	require.NoError(t, b.work(id))
-	require.Equal(t, VoidRequested, b.label("fulfilment", b.intent(id).LabelID).VoidState)
+	require.Equal(t, void.Requested, b.label("fulfilment", b.intent(id).LabelID).VoidState)
 }

@@ -7,17 +7,20 @@ import (
 	"sync"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/accept"
 	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/intent"
-	"waybill/outbox/internal/machine"
+	"waybill/outbox/jobs"
+	"waybill/outbox/machine"
+	"waybill/outbox/settle"
 	"waybill/test/testdb"
 )
 
@@ -53,17 +56,17 @@ func TestRepeatsShareTransactions(t *testing.T) {
 	tx := b.begin()
 	testdb.Exec(t, tx, `LOCK TABLE idempotency_keys IN EXCLUSIVE MODE`)
 	before := b.batches("accept")
-	answers := make(chan Answer, 200)
+	answers := make(chan accept.Answer, 200)
 	repeat := func() { answers <- b.accept(s) }
 	go repeat() // it holds the one flusher at the lock, so that the others queue
 	b.awaitLock()
 	for range cap(answers) - 1 {
 		go repeat()
 	}
-	require.Eventually(t, func() bool { return b.box.accept.QueueDepth() == cap(answers)-1 }, 20*time.Second, time.Millisecond)
+	require.Eventually(t, func() bool { return b.box.Orders.QueueDepth() == cap(answers)-1 }, 20*time.Second, time.Millisecond)
 	require.NoError(t, tx.Rollback(t.Context()))
 	for range cap(answers) {
-		require.Equal(t, Answer{Kind: InProgress, IntentID: id}, <-answers)
+		require.Equal(t, accept.Answer{Kind: accept.InProgress, IntentID: id}, <-answers)
 	}
 	require.LessOrEqual(t, b.batches("accept")-before, uint64(12))
 	require.Equal(t, 1, b.count(`SELECT count(*) FROM idempotency_keys`))
@@ -82,7 +85,7 @@ func TestClaimReadsWhatTheLastHolderLeft(t *testing.T) {
 	tx := b.begin()
 	results, err := b.box.intents.CompleteIn(t.Context(), tx, []intent.Result{{
 		Lease: first.Lease, Order: first.Order, Account: "SIM-1", PlannedAt: first.Before.Now, BoughtAt: first.Before.Now,
-		LabelID:    uuid.Must(uuid.NewV7()),
+		LabelID:    uuid.NewV7(),
 		Conclusion: machine.ConcludeCall(first.Before, carrier.Result{Outcome: carrier.Bought, Label: &label}, keyed, b.box.cfg.Policy),
 	}})
 	require.NoError(t, err)
@@ -94,7 +97,7 @@ func TestClaimReadsWhatTheLastHolderLeft(t *testing.T) {
 	require.NoError(t, tx.Commit(t.Context()))
 	require.NoError(t, <-second)
 	require.Zero(t, b.carrier.callCount())
-	require.Equal(t, row{State: Purchased, Attempts: 1, Calls: 1, KeyState: "completed", Labels: 1, Jobs: 1}, b.row(id))
+	require.Equal(t, row{State: machine.Purchased, Attempts: 1, Calls: 1, KeyState: "completed", Labels: 1, Jobs: 1}, b.row(id))
 }
 
 // TestALeaseAlwaysEnds: there is no lease without an end, and one that ended is as good as none.
@@ -114,14 +117,14 @@ func TestALeaseAlwaysEnds(t *testing.T) {
 	// Taken with nothing left of it: over at once.
 	b.exec(`SET LOCAL waybill.worker_schema = 88; UPDATE idempotency_keys SET lease_token = gen_random_uuid(), locked_until = clock_timestamp()`)
 	require.NoError(t, b.work(id))
-	require.Equal(t, Purchased, b.row(id).State)
+	require.Equal(t, machine.Purchased, b.row(id).State)
 }
 
 // TestAnotherBodyTouchesNothing: neither a row nor its version changes, whatever the intent is at.
 func TestAnotherBodyTouchesNothing(t *testing.T) {
 	t.Parallel()
 	b := setup(t, byLookup)
-	versions := func(s Submission) (v string) {
+	versions := func(s accept.Submission) (v string) {
 		require.NoError(t, b.db.QueryRow(t.Context(), `
 			SELECT concat_ws(' ', i.ctid, i.xmin, k.ctid, k.xmin, i.*::text, k.*::text)
 			FROM label_intents AS i
@@ -134,12 +137,12 @@ func TestAnotherBodyTouchesNothing(t *testing.T) {
 		t.Helper()
 		before, jobs := versions(s), b.count(`SELECT count(*) FROM river_job`)
 		other := withBody(s, "another")
-		require.Equal(t, Answer{Kind: KeyReused, IntentID: id}, b.accept(other))
+		require.Equal(t, accept.Answer{Kind: accept.KeyReused, IntentID: id}, b.accept(other))
 		other.Parcel.OrderID = 1 << 40
-		require.Equal(t, Answer{Kind: KeyReused, IntentID: id}, b.accept(other))
-		a, err := b.box.Lookup(t.Context(), s.CallerID, s.Key, nil)
+		require.Equal(t, accept.Answer{Kind: accept.KeyReused, IntentID: id}, b.accept(other))
+		a, err := b.box.Orders.Lookup(t.Context(), accept.Submission{CallerID: s.CallerID, Key: s.Key})
 		require.NoError(t, err)
-		require.Equal(t, Answer{Kind: KeyReused, IntentID: id}, a)
+		require.Equal(t, accept.Answer{Kind: accept.KeyReused, IntentID: id}, a)
 		require.Equal(t, before, versions(s))
 		require.Equal(t, jobs, b.count(`SELECT count(*) FROM river_job`))
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM label_intents`))
@@ -154,22 +157,22 @@ func TestAnotherBodyTouchesNothing(t *testing.T) {
 	b.purge()
 	requireUntouched()
 	require.Zero(t, b.count(`SELECT count(*) FROM idempotency_keys`))
-	require.Equal(t, Final, b.accept(s).Kind)
+	require.Equal(t, accept.Final, b.accept(s).Kind)
 }
 
 // TestEachGuardHoldsAlone takes one guard away and proves that the one behind it holds.
 func TestEachGuardHoldsAlone(t *testing.T) {
 	t.Parallel()
 
-	storm := func(b *testBundle, s Submission) map[AnswerKind]int {
+	storm := func(b *testBundle, s accept.Submission) map[accept.AnswerKind]int {
 		second := setupOn(b.t, b.db, b.carrier)
-		tally := map[AnswerKind]int{}
+		tally := map[accept.AnswerKind]int{}
 		var mu sync.Mutex
 		var wg sync.WaitGroup
 		for i := range 64 {
 			box := []*Outbox{b.box, second.box}[i%2]
 			wg.Go(func() {
-				a, err := box.Accept(b.t.Context(), s)
+				a, err := box.Orders.Accept(b.t.Context(), s)
 				require.NoError(b.t, err)
 				mu.Lock()
 				defer mu.Unlock()
@@ -184,7 +187,7 @@ func TestEachGuardHoldsAlone(t *testing.T) {
 		t.Parallel()
 		b := setup(t, keyed)
 		b.exec(`ALTER TABLE label_intents DROP CONSTRAINT label_intents_caller_key, DROP CONSTRAINT label_intents_parcel`)
-		require.Equal(t, map[AnswerKind]int{Accepted: 1, InProgress: 63}, storm(b, submission()))
+		require.Equal(t, map[accept.AnswerKind]int{accept.Accepted: 1, accept.InProgress: 63}, storm(b, submission()))
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM label_intents`))
 	})
 
@@ -198,7 +201,7 @@ func TestEachGuardHoldsAlone(t *testing.T) {
 		b.exec(`
 			CREATE CONSTRAINT TRIGGER forget AFTER INSERT ON idempotency_keys DEFERRABLE INITIALLY DEFERRED
 			FOR EACH ROW EXECUTE FUNCTION forget()`)
-		require.Equal(t, 1, storm(b, submission())[Accepted])
+		require.Equal(t, 1, storm(b, submission())[accept.Accepted])
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM label_intents`))
 		require.Zero(t, b.count(`SELECT count(*) FROM idempotency_keys`))
 	})
@@ -209,11 +212,11 @@ func TestEachGuardHoldsAlone(t *testing.T) {
 		_, id := b.accepted()
 		var wg sync.WaitGroup
 		for range 16 { // as many jobs at once
-			wg.Go(func() { _ = b.buyer.Work(t.Context(), rung(BuyLabel{IntentID: id, Carrier: "sim"})) })
+			wg.Go(func() { _ = b.buyer.Work(t.Context(), rung(jobs.BuyLabel{IntentID: id, Carrier: "sim"})) })
 		}
 		wg.Wait()
 		require.Equal(t, 1, b.carrier.callCount())
-		require.Equal(t, row{State: Purchased, Attempts: 1, Calls: 1, KeyState: "completed", Labels: 1, Jobs: 1}, b.row(id))
+		require.Equal(t, row{State: machine.Purchased, Attempts: 1, Calls: 1, KeyState: "completed", Labels: 1, Jobs: 1}, b.row(id))
 	})
 
 	t.Run("TheLabelsConstraintWithoutTheLease", func(t *testing.T) {
@@ -245,7 +248,7 @@ func TestTheProcessClockJudgesNoLease(t *testing.T) {
 			require.InDelta(t, b.box.cfg.Lease, wait, float64(10*time.Second))
 			b.expireLease(id)
 			require.NoError(t, skewed.work(id))
-			require.Equal(t, Purchased, b.row(id).State)
+			require.Equal(t, machine.Purchased, b.row(id).State)
 			require.Equal(t, 1, b.count(`SELECT count(*) FROM labels
 				WHERE bought_at BETWEEN now() - interval '1 minute' AND now() + interval '1 second'`))
 			require.Equal(t, 1, b.count(`SELECT count(*) FROM idempotency_keys
@@ -269,7 +272,7 @@ func TestOppositeOrders(t *testing.T) {
 	round := func(box *Outbox, ids []uuid.UUID) {
 		claims := make([]intent.ClaimRequest, len(ids))
 		for i, id := range ids {
-			claims[i] = box.purchases.ClaimRequest(id, fullPass(b.carrier))
+			claims[i] = box.Purchases.ClaimRequest(id, fullPass(b.carrier))
 		}
 		granting, err := box.intents.ClaimBatch(t.Context(), claims)
 		require.NoError(t, err)
@@ -307,7 +310,7 @@ func TestOneConnectionIsEnough(t *testing.T) {
 	for range 32 {
 		wg.Go(func() {
 			s := submission()
-			a, err := b.box.Accept(t.Context(), s)
+			a, err := b.box.Orders.Accept(t.Context(), s)
 			require.NoError(t, err)
 			require.Eventually(t, func() bool { // It is parked while the account's first calls are in flight.
 				err = b.work(a.IntentID)
@@ -316,22 +319,22 @@ func TestOneConnectionIsEnough(t *testing.T) {
 			require.NoError(t, err)
 			ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
 			defer cancel()
-			_, err = b.box.Wait(ctx, a)
+			_, err = b.box.Waiter.Wait(ctx, a)
 			require.NoError(t, err)
 		})
 	}
 	// The rounds run in turn, as in a worker. A query's timeout includes its wait for the connection, so
 	// queueing all of them at once would test the machine's speed.
 	for range 32 {
-		_, err := b.box.RequeueOrphans(t.Context())
+		_, err := requeueOrphans(t.Context(), b.box)
 		require.NoError(t, err)
-		_, err = b.box.SweepKeys(t.Context())
+		_, err = b.box.Maintenance.SweepKeys(t.Context())
 		require.NoError(t, err)
-		require.NoError(t, b.box.Gauge(t.Context()))
+		require.NoError(t, b.box.Maintenance.Gauge(t.Context()))
 	}
 	wg.Wait()
 	doubtful := testdb.Value[uuid.UUID](t, db, `SELECT intent_id FROM label_intents WHERE state = 'in_doubt'`)
-	require.NoError(t, b.box.Settle(t.Context(), Settlement{IntentID: doubtful, Verdict: VerdictTryAgain, Actor: "ops", Why: "not on the list"}))
+	require.NoError(t, settleWithoutKey(t.Context(), b.box, settle.Settlement{IntentID: doubtful, Verdict: settle.TryAgain, Actor: "ops", Why: "not on the list"}))
 	require.NoError(t, b.work(doubtful))
 	require.Equal(t, 32, b.count(`SELECT count(*) FROM labels`))
 }

@@ -7,18 +7,22 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/rivertype"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/platform/jobqueue"
-	"waybill/internal/platform/notify"
+	"waybill/internal/jobqueue"
+	"waybill/internal/notify"
+	"waybill/outbox/accept"
 	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/dispatch/policy"
-	"waybill/outbox/internal/jobs"
+	"waybill/outbox/jobs"
+	"waybill/outbox/problem"
+	"waybill/outbox/purchase"
+	"waybill/outbox/query"
 )
 
 // testClock stands still until a test lets time pass.
@@ -50,9 +54,9 @@ func yielding(t *testing.T) (*testBundle, *testClock) {
 // It returns 0 if ctx ends first.
 func (b *testBundle) fetchBulk(ctx context.Context, room int) (n int) {
 	b.t.Helper()
-	err := b.box.FetchJobs(ctx, SharedQueue, room, func(limit int) ([]*rivertype.JobRow, error) {
+	err := b.box.FetchJobs(ctx, jobs.SharedQueue, room, func(limit int) ([]*rivertype.JobRow, error) {
 		n = limit
-		return slices.Repeat([]*rivertype.JobRow{{Kind: BuyLabel{}.Kind(), Queue: SharedQueue, Priority: int(policy.Normal)}}, n), nil
+		return slices.Repeat([]*rivertype.JobRow{{Kind: jobs.BuyLabel{}.Kind(), Queue: jobs.SharedQueue, Priority: int(policy.Normal)}}, n), nil
 	})
 	if ctx.Err() == nil {
 		require.NoError(b.t, err)
@@ -76,17 +80,17 @@ func TestOnlyNewBulkPurchasesStayInTheQueue(t *testing.T) {
 	briefly, cancel := context.WithTimeout(t.Context(), 50*time.Millisecond)
 	defer cancel()
 	require.Zero(t, b.fetchBulk(briefly, 1000))
-	require.Equal(t, 1000, limit(Queue("ups"), 1000))
+	require.Equal(t, 1000, limit(jobs.Queue("ups"), 1000))
 
 	b.exec(`UPDATE river_job SET priority = $1 WHERE id IN (SELECT id FROM river_job ORDER BY id DESC LIMIT 7)`, policy.High)
-	require.Equal(t, 7, limit(SharedQueue, 1000), "all packers' orders, and no bulk purchase")
-	require.Equal(t, 5, limit(SharedQueue, 5))
+	require.Equal(t, 7, limit(jobs.SharedQueue, 1000), "all packers' orders, and no bulk purchase")
+	require.Equal(t, 5, limit(jobs.SharedQueue, 5))
 
 	b.exec(`UPDATE river_job SET scheduled_at = $1 WHERE id IN (SELECT id FROM river_job ORDER BY id LIMIT 3)`, jobqueue.Front(time.Now()))
-	require.Equal(t, 10, limit(SharedQueue, 1000), "released purchases have been counted already")
+	require.Equal(t, 10, limit(jobs.SharedQueue, 1000), "released purchases have been counted already")
 
 	clock.pass(200 * time.Millisecond)
-	require.InDelta(t, 15, limit(SharedQueue, 1000), 2, "bulk purchases start in groups")
+	require.InDelta(t, 15, limit(jobs.SharedQueue, 1000), 2, "bulk purchases start in groups")
 }
 
 // yieldingGroup is the number of bulk purchases that the worker of [yielding] starts together.
@@ -108,7 +112,7 @@ func (b *testBundle) backlog(account string, n int) (ids []uuid.UUID) {
 	b.t.Helper()
 	b.pause(account)
 	for range n {
-		ids = append(ids, b.parked(func(s *Submission) { s.Carrier = account }))
+		ids = append(ids, b.parked(func(s *accept.Submission) { s.Carrier = account }))
 	}
 	b.resume(account)
 	return ids
@@ -136,15 +140,15 @@ func TestABacklogLeavesNewOrdersTheirTurnWhileYielding(t *testing.T) {
 func TestBackloggedAccountsTakeTurnsWhileYielding(t *testing.T) {
 	t.Parallel()
 	b, other, clock := exhausted(t)
-	names, accounts := []string{"first", "second", "third"}, map[string]Account{}
+	names, accounts := []string{"first", "second", "third"}, map[string]purchase.Account{}
 	for _, name := range names {
-		accounts[name] = Account{Carrier: quoting{fakeCarrier: b.carrier, name: name}, Timeout: time.Second}
+		accounts[name] = purchase.Account{Carrier: quoting{fakeCarrier: b.carrier, name: name}, Timeout: time.Second}
 		b.exec(`INSERT INTO dispatch_accounts (carrier, memory) SELECT $1, memory FROM dispatch_accounts WHERE carrier = 'sim'`, name)
 	}
 	b.use(accounts)
 	other.use(accounts)
 	for _, name := range names {
-		require.NoError(t, b.box.Accounts().Register(t.Context(), name, 0))
+		require.NoError(t, b.box.Accounts.Register(t.Context(), name, 0))
 		other.backlog(name, 3*yieldingGroup)
 	}
 	for range names {
@@ -163,7 +167,7 @@ func TestRoundsReleasePackersWhileYielding(t *testing.T) {
 	other.pause("sim")
 	for range 3 {
 		other.parked()
-		other.parked(func(s *Submission) { s.Priority = PriorityHigh })
+		other.parked(func(s *accept.Submission) { s.Priority = query.PriorityHigh })
 	}
 	other.resume("sim")
 	b.dispatch()
@@ -192,9 +196,9 @@ func TestAParkedPurchaseCountsOnceWhileYielding(t *testing.T) {
 }
 
 // bulkJob returns the job of an order as a worker fetches it from the shared queue.
-func (b *testBundle) bulkJob(id uuid.UUID) *river.Job[BuyLabel] {
+func (b *testBundle) bulkJob(id uuid.UUID) *river.Job[jobs.BuyLabel] {
 	job := jobOf(b.t.Context(), b.db, id)
-	job.Queue, job.Priority = SharedQueue, int(policy.Normal)
+	job.Queue, job.Priority = jobs.SharedQueue, int(policy.Normal)
 	return job
 }
 
@@ -205,7 +209,7 @@ func TestWorkersAreToldOfCommittedJobsOnly(t *testing.T) {
 
 	failed := errors.New("rolled back")
 	require.ErrorIs(t, b.box.txn.InPlainTx(t.Context(), func(ctx context.Context, tx pgx.Tx) error {
-		return errors.Join(jobs.Insert(ctx, tx, b.box.river, []SendEvents{{}}), failed)
+		return errors.Join(jobs.Insert(ctx, tx, b.box.river, []jobs.SendEvents{{}}), failed)
 	}), failed)
 	b.box.txn.Notifier.Wait()
 
@@ -215,7 +219,7 @@ func TestWorkersAreToldOfCommittedJobsOnly(t *testing.T) {
 		waiting, cancel := context.WithTimeout(t.Context(), time.Second)
 		defer cancel()
 		n, err := listener.WaitForNotification(waiting)
-		if err == nil && n.Payload != SharedQueue {
+		if err == nil && n.Payload != jobs.SharedQueue {
 			t.Errorf("workers were told of the queue %s", n.Payload)
 		}
 		return err == nil
@@ -228,12 +232,12 @@ func TestDownloadIsOneRoundTrip(t *testing.T) {
 	label := b.buyWith()
 	b.box.txn.Notifier.Wait()
 	before := b.db.Stat().AcquireCount()
-	doc, _, err := b.box.Download(t.Context(), "fulfilment", label.ID, 1)
+	doc, _, err := b.box.Documents.Label(t.Context(), "fulfilment", label.ID, 1)
 	require.NoError(t, err)
 	require.NotEmpty(t, doc.Content)
 	require.Equal(t, before+1, b.db.Stat().AcquireCount())
 
-	doc, _, err = b.box.Download(t.Context(), "another caller", label.ID, 1)
-	require.ErrorIs(t, err, ErrNotFound)
+	doc, _, err = b.box.Documents.Label(t.Context(), "another caller", label.ID, 1)
+	require.ErrorIs(t, err, problem.ErrNotFound)
 	require.Empty(t, doc.Content)
 }

@@ -2,13 +2,14 @@ package outbox
 
 import (
 	"testing"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
 	"waybill/outbox/internal/intent"
-	"waybill/outbox/internal/machine"
+	"waybill/outbox/machine"
+	"waybill/outbox/settle"
 )
 
 // TestLateLabelAndLaterCalls: somebody said of a call under way that it bought nothing, and another call was made whose outcome
@@ -56,8 +57,8 @@ func (b *testBundle) tryAgain(id uuid.UUID) {
 	b.t.Helper()
 	b.exec(`UPDATE idempotency_keys SET lease_token = NULL, locked_until = NULL`)
 	b.exec(`UPDATE label_intents SET state = 'in_doubt', settled_by = 'person'`)
-	require.NoError(b.t, b.box.Settle(b.t.Context(), Settlement{
-		IntentID: id, Verdict: VerdictTryAgain, Attempts: b.row(id).Attempts, Actor: "jane", Why: "nothing under this reference",
+	require.NoError(b.t, settleWithoutKey(b.t.Context(), b.box, settle.Settlement{
+		IntentID: id, Verdict: settle.TryAgain, Attempts: b.row(id).Attempts, Actor: "jane", Why: "nothing under this reference",
 	}))
 }
 
@@ -94,7 +95,7 @@ func TestAKnownLabelIsNotBoughtAgain(t *testing.T) {
 			require.Error(t, b.work(id), "there is something left to do")
 			require.NoError(t, b.work(id))
 			require.Equal(t, 1, b.carrier.callCount())
-			require.Equal(t, SettledByPerson, b.row(id).SettledBy)
+			require.Equal(t, machine.SettledByPerson, b.row(id).SettledBy)
 		})
 	}
 }
@@ -115,7 +116,7 @@ func TestWhatIsSoldOtherwiseIsNotBoughtAgain(t *testing.T) {
 	require.NoError(t, b.work(id))
 	require.Zero(t, b.carrier.callCount())
 	row := b.row(id)
-	require.Equal(t, []any{InDoubt, SettledByPerson}, []any{row.State, row.SettledBy})
+	require.Equal(t, []any{machine.InDoubt, machine.SettledByPerson}, []any{row.State, row.SettledBy})
 	require.Greater(t, row.Attempts, before, "whoever has looked before that must look again")
 }
 
@@ -144,9 +145,9 @@ func TestWhatIsSoldOtherwiseStopsAPreparation(t *testing.T) {
 			}
 			require.Zero(t, c.callCount())
 			row := b.row(id)
-			require.Equal(t, []any{InDoubt, SettledByPerson, false}, []any{row.State, row.SettledBy, row.Leased})
-			require.NoError(t, b.box.Settle(t.Context(), Settlement{
-				IntentID: id, Verdict: VerdictGiveUp, Attempts: row.Attempts, Actor: "jane", Why: "voided",
+			require.Equal(t, []any{machine.InDoubt, machine.SettledByPerson, false}, []any{row.State, row.SettledBy, row.Leased})
+			require.NoError(t, settleWithoutKey(t.Context(), b.box, settle.Settlement{
+				IntentID: id, Verdict: settle.GiveUp, Attempts: row.Attempts, Actor: "jane", Why: "voided",
 			}))
 		})
 	}

@@ -4,8 +4,8 @@ import (
 	"context"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/zap"
@@ -13,7 +13,8 @@ import (
 
 	"waybill/carrier"
 	"waybill/outbox/internal/intent"
-	"waybill/outbox/internal/machine"
+	"waybill/outbox/machine"
+	"waybill/outbox/problem"
 )
 
 // However wrong a process's clock is, its lease lasts as long as every other's.
@@ -48,20 +49,20 @@ func TestLateBoughtLeavesAHolderAlone(t *testing.T) {
 	label.Document.Format = carrier.PDF
 	item := intent.Result{
 		Lease: late.Lease, Order: late.Order, Account: "SIM-1", PlannedAt: late.Before.Now, BoughtAt: late.Before.Now,
-		LabelID:    uuid.Must(uuid.NewV7()),
+		LabelID:    uuid.NewV7(),
 		Conclusion: machine.ConcludeCall(late.Before, carrier.Result{Outcome: carrier.Bought, Label: &label}, byLookup, b.box.cfg.Policy),
 	}
 	result, err := b.box.intents.TryComplete(t.Context(), item)
 	require.NoError(t, err)
 	require.Equal(t, intent.Fenced, result)
-	require.Equal(t, Pending, b.row(id).State)
+	require.Equal(t, machine.Pending, b.row(id).State)
 	require.True(t, b.row(id).Leased)
 
 	b.expireLease(id)
 	result, err = b.box.intents.TryComplete(t.Context(), item)
 	require.NoError(t, err)
 	require.Equal(t, intent.Stored, result)
-	require.Equal(t, Purchased, b.row(id).State)
+	require.Equal(t, machine.Purchased, b.row(id).State)
 }
 
 // TestBoughtAtIsNeverInTheFuture: a claim that had to wait for the key is no reason to date the purchase
@@ -96,12 +97,12 @@ func TestOnlyAStoredLabelIsLoggedAsARecovery(t *testing.T) {
 	label.Document.Format = carrier.PDF
 	result := intent.Result{
 		Lease: late.Lease, Order: late.Order, Account: "SIM-1", PlannedAt: late.Before.Now, BoughtAt: late.Before.Now,
-		LabelID:    uuid.Must(uuid.NewV7()),
+		LabelID:    uuid.NewV7(),
 		Conclusion: machine.ConcludeCall(late.Before, carrier.Result{Outcome: carrier.Bought, Label: &label}, byLookup, b.box.cfg.Policy),
 	}
 	b.expireLease(id)
 	b.claim(id)
-	b.box.txn.Log.ReportTask("complete", ErrUnavailable)
+	b.box.txn.Log.ReportTask("complete", problem.ErrUnavailable)
 	for recoveries, want := range []intent.Completion{intent.Fenced, intent.Stored} {
 		got, err := b.box.intents.TryComplete(t.Context(), result)
 		require.NoError(t, err)

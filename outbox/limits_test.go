@@ -10,7 +10,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/outbox/internal/query"
+	"waybill/outbox/jobs"
+	"waybill/outbox/machine"
+	"waybill/outbox/query"
+	"waybill/outbox/void"
 )
 
 func unreadable() carrier.Result {
@@ -44,9 +47,9 @@ func TestChargeableCallsAreCapped(t *testing.T) {
 			b.always(tt.answer)
 			b.workOn(id, 40)
 			if tt.answer.Unreadable != nil {
-				require.Equal(t, SettledByPerson, b.row(id).SettledBy)
+				require.Equal(t, machine.SettledByPerson, b.row(id).SettledBy)
 			} else {
-				require.Equal(t, Failed, b.row(id).State, "lookups have proved that nothing was sold")
+				require.Equal(t, machine.Failed, b.row(id).State, "lookups have proved that nothing was sold")
 			}
 			require.Equal(t, tt.calls, b.carrier.callCount())
 		})
@@ -63,25 +66,25 @@ func TestUnusableLabelsAreVoided(t *testing.T) {
 		label.Document = carrier.Document{Format: carrier.PDF, Content: []byte("%PDF")}
 		b.carrier.will(reply{answer: carrier.Result{Outcome: carrier.Unknown, Code: carrier.CodeOverPrice, Label: &label}})
 		require.NoError(t, b.work(id))
-		require.Contains(t, b.requireEnded(s, EndOverPrice), "999.00 USD")
-		stored := b.requireDiscarded(id, EndOverPrice)
+		require.Contains(t, b.requireEnded(s, machine.EndOverPrice), "999.00 USD")
+		stored := b.requireDiscarded(id, machine.EndOverPrice)
 
 		b.carrier.voidAnswers = []carrier.VoidResult{{State: carrier.VoidRefused}}
-		require.NoError(t, b.box.NewVoider(b.buyer.worker.Accounts).Work(t.Context(), &river.Job[VoidLabel]{
-			JobRow: &rivertype.JobRow{}, Args: VoidLabel{LabelID: stored.ID, Carrier: "sim"},
+		require.NoError(t, b.box.NewVoider(b.buyer.Accounts).Work(t.Context(), &river.Job[jobs.VoidLabel]{
+			JobRow: &rivertype.JobRow{}, Args: jobs.VoidLabel{LabelID: stored.ID, Carrier: "sim"},
 		}))
-		open, _, err := b.box.AllDiscardedLabels(t.Context(), LabelFilter{VoidState: VoidRefused}, Page{Limit: 5})
+		open, _, err := b.box.AllDiscardedLabels(t.Context(), query.LabelFilter{VoidState: void.Refused}, query.Page{Limit: 5})
 		require.NoError(t, err)
 		require.EqualValues(t, 99900, open[0].CostCents)
-		doc, err := b.box.Document(t.Context(), s.CallerID, stored.ID)
+		doc, _, err := b.box.Documents.Label(t.Context(), s.CallerID, stored.ID, 1)
 		require.NoError(t, err)
 		require.Equal(t, label.Document, doc)
-		require.NoError(t, b.box.Gauge(t.Context()))
-		require.InDelta(t, 1, value(b.box.cfg.Metrics.gauges.Discarded), 0)
+		require.NoError(t, b.box.Maintenance.Gauge(t.Context()))
+		require.InDelta(t, 1, value(b.box.cfg.Metrics.maintenance.Discarded), 0)
 	})
-	for why, spoil := range map[EndReason]func(*carrier.Label){
-		EndOverPrice:     func(l *carrier.Label) { l.Cost.Cents = 1001 },
-		EndPaidButFailed: func(l *carrier.Label) { l.TrackingNo, l.Failure = "", "No house number." },
+	for why, spoil := range map[machine.EndReason]func(*carrier.Label){
+		machine.EndOverPrice:     func(l *carrier.Label) { l.Cost.Cents = 1001 },
+		machine.EndPaidButFailed: func(l *carrier.Label) { l.TrackingNo, l.Failure = "", "No house number." },
 	} {
 		t.Run("FoundByLookup/"+string(why), func(t *testing.T) {
 			t.Parallel()
@@ -118,11 +121,11 @@ func TestRepeatedRefusalEndsTheIntent(t *testing.T) {
 	refuse(3)
 	require.NoError(t, b.finish(early, pass))
 	refuse(2)
-	require.Equal(t, Pending, b.row(id).State, "a sale that began before the refusal rules out no outage")
+	require.Equal(t, machine.Pending, b.row(id).State, "a sale that began before the refusal rules out no outage")
 
 	b.attempted()
 	refuse(2)
-	require.Contains(t, b.requireEnded(s, EndRefused), "Invalid phone number.")
+	require.Contains(t, b.requireEnded(s, machine.EndRefused), "Invalid phone number.")
 }
 
 func TestASaleDuringAPartialOutageRejectsNoOrder(t *testing.T) {
@@ -143,14 +146,14 @@ func TestASaleDuringAPartialOutageRejectsNoOrder(t *testing.T) {
 	b.attempted()
 	refuse()
 	refuse()
-	require.Equal(t, Pending, b.row(id).State)
+	require.Equal(t, machine.Pending, b.row(id).State)
 
 	for range 5 {
 		b.attempted()
 	}
 	refuse()
 	refuse()
-	b.requireEnded(s, EndRefused)
+	b.requireEnded(s, machine.EndRefused)
 }
 
 func TestUnknownPriceAndTestModeAreShown(t *testing.T) {

@@ -4,13 +4,15 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/fetch"
 	"waybill/outbox/internal/intent"
-	"waybill/outbox/internal/query"
+	"waybill/outbox/purchase"
+	"waybill/outbox/query"
 )
 
 // linkingCarrier's responses link to their documents.
@@ -46,17 +48,17 @@ func TestLinkedDocumentCommitsWithItsLabel(t *testing.T) {
 			t.Parallel()
 			b := setup(t, tt.caps)
 			c := &linkingCarrier{twoStepCarrier: &twoStepCarrier{fakeCarrier: b.carrier}, err: tt.err}
-			accounts := map[string]Account{"sim": {Carrier: c, Timeout: b.box.cfg.Lease / 3}}
+			accounts := map[string]purchase.Account{"sim": {Carrier: c, Timeout: b.box.cfg.Lease / 3}}
 			b.use(accounts)
 			s, id := b.sold()
 
 			require.Len(t, c.fetched, tt.fetches)
 			require.Equal(t, tt.jobs, b.count(`SELECT count(*) FROM river_job WHERE kind = 'fetch_document'`))
 			if tt.jobs > 0 {
-				require.ErrorIs(t, b.documentError(id), ErrDocumentDue)
+				require.ErrorIs(t, b.documentError(id), fetch.ErrDue)
 				require.NoError(t, fetchOnce(t, b.box.NewFetcher(accounts), id))
 			}
-			doc, err := b.box.Document(t.Context(), s.CallerID, id)
+			doc, _, err := b.box.Documents.Label(t.Context(), s.CallerID, id, 1)
 			require.NoError(t, err)
 			require.Equal(t, tt.jobs == 0, string(doc.Content) == "%PDF from the link")
 		})
@@ -66,7 +68,7 @@ func TestLinkedDocumentCommitsWithItsLabel(t *testing.T) {
 func TestLinkedDocumentIsKeptForTheReview(t *testing.T) {
 	t.Parallel()
 	b := setup(t, byLookup)
-	b.use(map[string]Account{"sim": {Carrier: &linkingCarrier{twoStepCarrier: &twoStepCarrier{fakeCarrier: b.carrier}}, Timeout: b.box.cfg.Lease / 3}})
+	b.use(map[string]purchase.Account{"sim": {Carrier: &linkingCarrier{twoStepCarrier: &twoStepCarrier{fakeCarrier: b.carrier}}, Timeout: b.box.cfg.Lease / 3}})
 	s, id := b.accepted()
 	label := *dearLabel()
 	label.Reference = query.Reference(s.Parcel)

@@ -5,11 +5,14 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
+	"waybill/outbox/machine"
+	"waybill/outbox/query"
+	"waybill/outbox/settle"
 	"waybill/test/testdb"
 )
 
@@ -30,7 +33,7 @@ func (b *testBundle) plant(callerID string, orderID int64, parcelNo int, boughtA
 }
 
 // page reads one page of labels.
-func (b *testBundle) page(callerID string, f LabelFilter, p Page) (ids []uuid.UUID, more bool) {
+func (b *testBundle) page(callerID string, f query.LabelFilter, p query.Page) (ids []uuid.UUID, more bool) {
 	b.t.Helper()
 	labels, more, err := b.box.Labels(b.t.Context(), callerID, f, p)
 	require.NoError(b.t, err)
@@ -61,9 +64,9 @@ func TestPagesProperty(t *testing.T) {
 		for range rapid.IntRange(0, 12).Draw(t, "labels") {
 			there[plant("moment")] = true
 		}
-		filter := rapid.SampledFrom([]LabelFilter{{}, {OrderID: order}, {From: day, To: day.Add(time.Hour)}, {Carrier: "sim"}, {TrackingNo: "T" + itoa(order)}}).
+		filter := rapid.SampledFrom([]query.LabelFilter{{}, {OrderID: order}, {From: day, To: day.Add(time.Hour)}, {Carrier: "sim"}, {TrackingNo: "T" + itoa(order)}}).
 			Draw(t, "filter")
-		page := Page{Limit: rapid.IntRange(1, 5).Draw(t, "limit")}
+		page := query.Page{Limit: rapid.IntRange(1, 5).Draw(t, "limit")}
 		listed := map[uuid.UUID]int{}
 		for more := true; more; {
 			var ids []uuid.UUID
@@ -98,23 +101,23 @@ func TestList(t *testing.T) {
 		voided := b.plant("filters", order-1, 1, day.Add(2*time.Second))
 		b.exec(`UPDATE labels SET void_state = 'voided', voided_at = now() WHERE label_id = $1`, voided)
 		for _, tt := range []struct {
-			filter LabelFilter
+			filter query.LabelFilter
 			want   []uuid.UUID
 		}{
-			{LabelFilter{}, []uuid.UUID{first, second, voided}},
-			{LabelFilter{OrderID: order}, []uuid.UUID{second, first}}, // by parcel
-			{LabelFilter{VoidState: "voided"}, []uuid.UUID{voided}},
-			{LabelFilter{VoidState: "none"}, []uuid.UUID{first, second}},
-			{LabelFilter{Carrier: "dhl"}, nil},
-			{LabelFilter{TrackingNo: "T" + itoa(order)}, []uuid.UUID{first, second}},
-			{LabelFilter{From: day.Add(time.Second)}, []uuid.UUID{second, voided}},
-			{LabelFilter{To: day.Add(time.Second)}, []uuid.UUID{first}},
-			{LabelFilter{OrderID: order, From: day.Add(time.Second), Carrier: "sim"}, []uuid.UUID{second}},
+			{query.LabelFilter{}, []uuid.UUID{first, second, voided}},
+			{query.LabelFilter{OrderID: order}, []uuid.UUID{second, first}}, // by parcel
+			{query.LabelFilter{VoidState: "voided"}, []uuid.UUID{voided}},
+			{query.LabelFilter{VoidState: "none"}, []uuid.UUID{first, second}},
+			{query.LabelFilter{Carrier: "dhl"}, nil},
+			{query.LabelFilter{TrackingNo: "T" + itoa(order)}, []uuid.UUID{first, second}},
+			{query.LabelFilter{From: day.Add(time.Second)}, []uuid.UUID{second, voided}},
+			{query.LabelFilter{To: day.Add(time.Second)}, []uuid.UUID{first}},
+			{query.LabelFilter{OrderID: order, From: day.Add(time.Second), Carrier: "sim"}, []uuid.UUID{second}},
 		} {
-			ids, more := b.page("filters", tt.filter, Page{Limit: 3})
+			ids, more := b.page("filters", tt.filter, query.Page{Limit: 3})
 			require.Equal(t, tt.want, ids, "%+v", tt.filter)
 			require.False(t, more)
-			ids, _ = b.page("nobody", tt.filter, Page{Limit: 3})
+			ids, _ = b.page("nobody", tt.filter, query.Page{Limit: 3})
 			require.Empty(t, ids)
 		}
 	})
@@ -124,10 +127,10 @@ func TestList(t *testing.T) {
 		theirs := b.plant("they", orders.Add(1), 1, day)
 		b.plant("we", orders.Add(1), 1, day)
 		for _, after := range []uuid.UUID{theirs, uuid.New()} {
-			_, _, err := b.box.Labels(t.Context(), "we", LabelFilter{}, Page{After: after, Limit: 1})
-			require.ErrorIs(t, err, ErrNoSuchPlace)
-			_, _, err = b.box.Intents(t.Context(), "we", IntentFilter{InDoubt: true}, Page{After: after, Limit: 1})
-			require.ErrorIs(t, err, ErrNoSuchPlace)
+			_, _, err := b.box.Labels(t.Context(), "we", query.LabelFilter{}, query.Page{After: after, Limit: 1})
+			require.ErrorIs(t, err, query.ErrNoSuchPlace)
+			_, _, err = b.box.Intents(t.Context(), "we", query.IntentFilter{InDoubt: true}, query.Page{After: after, Limit: 1})
+			require.ErrorIs(t, err, query.ErrNoSuchPlace)
 		}
 	})
 
@@ -142,20 +145,20 @@ func TestList(t *testing.T) {
 			ids = append(ids, id)
 		}
 		b.accepted()
-		intents := func(p Page) (listed []uuid.UUID, more bool) {
-			found, more, err := b.box.Intents(t.Context(), "fulfilment", IntentFilter{InDoubt: true}, p)
+		intents := func(p query.Page) (listed []uuid.UUID, more bool) {
+			found, more, err := b.box.Intents(t.Context(), "fulfilment", query.IntentFilter{InDoubt: true}, p)
 			require.NoError(t, err)
 			for _, i := range found {
-				require.Equal(t, InDoubt, i.State)
+				require.Equal(t, machine.InDoubt, i.State)
 				listed = append(listed, i.ID)
 			}
 			return listed, more
 		}
-		listed, more := intents(Page{Limit: 2})
+		listed, more := intents(query.Page{Limit: 2})
 		require.Equal(t, ids[:2], listed)
 		require.True(t, more)
-		require.NoError(t, b.box.Settle(t.Context(), Settlement{IntentID: ids[1], Verdict: VerdictGiveUp, Actor: "ops", Why: "asked"}))
-		listed, more = intents(Page{Limit: 3, After: ids[1]})
+		require.NoError(t, settleWithoutKey(t.Context(), b.box, settle.Settlement{IntentID: ids[1], Verdict: settle.GiveUp, Actor: "ops", Why: "asked"}))
+		listed, more = intents(query.Page{Limit: 3, After: ids[1]})
 		require.Equal(t, ids[2:], listed)
 		require.False(t, more)
 	})
@@ -176,11 +179,11 @@ func TestList(t *testing.T) {
 			b.accepted()
 		}
 		var listed []uuid.UUID
-		page := Page{Limit: 1}
+		page := query.Page{Limit: 1}
 		for more := true; more; {
-			var found []Intent
+			var found []query.Intent
 			var err error
-			found, more, err = b.box.AllIntents(t.Context(), IntentFilter{}, page)
+			found, more, err = b.box.AllIntents(t.Context(), query.IntentFilter{}, page)
 			require.NoError(t, err)
 			require.Len(t, found, 1)
 			require.Equal(t, string("aabbcc"[len(listed)]), found[0].CallerID)
@@ -188,8 +191,8 @@ func TestList(t *testing.T) {
 			listed = append(listed, page.After)
 		}
 		require.Equal(t, want, listed)
-		_, _, err := b.box.AllIntents(t.Context(), IntentFilter{}, Page{Limit: 1, After: uuid.New()})
-		require.ErrorIs(t, err, ErrNoSuchPlace)
+		_, _, err := b.box.AllIntents(t.Context(), query.IntentFilter{}, query.Page{Limit: 1, After: uuid.New()})
+		require.ErrorIs(t, err, query.ErrNoSuchPlace)
 	})
 }
 
@@ -200,7 +203,7 @@ func TestListsReadAnIndex(t *testing.T) {
 	db, ear := overheard(t)
 	b := setupOn(t, db, newFakeCarrier(t, keyed))
 	day := time.Date(2026, 3, 1, 0, 0, 0, 0, time.UTC)
-	order, after := int64(0), uuid.Nil
+	order, after := int64(0), uuid.Nil()
 	for n := range 40 {
 		order = orders.Add(1)
 		after = b.plant("fulfilment", order, 1, day.Add(time.Duration(n)*time.Second))
@@ -212,37 +215,37 @@ func TestListsReadAnIndex(t *testing.T) {
 		}
 	}
 	b.exec(`UPDATE labels SET void_state = 'voided', voided_at = now() WHERE extract(second FROM bought_at) % 10 = 0`)
-	lists := map[string]func(Page) error{
-		"labels_by_carrier": func(p Page) error {
-			_, _, err := b.box.Labels(t.Context(), "fulfilment", LabelFilter{From: day, Carrier: "sim"}, p)
+	lists := map[string]func(query.Page) error{
+		"labels_by_carrier": func(p query.Page) error {
+			_, _, err := b.box.Labels(t.Context(), "fulfilment", query.LabelFilter{From: day, Carrier: "sim"}, p)
 			return err
 		},
-		"labels_parcel": func(p Page) error {
-			_, _, err := b.box.Labels(t.Context(), "fulfilment", LabelFilter{OrderID: order}, p)
+		"labels_parcel": func(p query.Page) error {
+			_, _, err := b.box.Labels(t.Context(), "fulfilment", query.LabelFilter{OrderID: order}, p)
 			return err
 		},
-		"labels_by_tracking": func(p Page) error {
-			_, _, err := b.box.Labels(t.Context(), "fulfilment", LabelFilter{TrackingNo: "T" + itoa(order)}, p)
+		"labels_by_tracking": func(p query.Page) error {
+			_, _, err := b.box.Labels(t.Context(), "fulfilment", query.LabelFilter{TrackingNo: "T" + itoa(order)}, p)
 			return err
 		},
-		"labels_by_void_state": func(p Page) error {
-			_, _, err := b.box.Labels(t.Context(), "fulfilment", LabelFilter{VoidState: "voided"}, p)
+		"labels_by_void_state": func(p query.Page) error {
+			_, _, err := b.box.Labels(t.Context(), "fulfilment", query.LabelFilter{VoidState: "voided"}, p)
 			return err
 		},
-		"label_intents_in_doubt": func(p Page) error {
-			_, _, err := b.box.Intents(t.Context(), "fulfilment", IntentFilter{InDoubt: true}, p)
+		"label_intents_in_doubt": func(p query.Page) error {
+			_, _, err := b.box.Intents(t.Context(), "fulfilment", query.IntentFilter{InDoubt: true}, p)
 			return err
 		},
-		"label_intents_in_doubt of all callers": func(p Page) error {
-			_, _, err := b.box.AllIntents(t.Context(), IntentFilter{}, p)
+		"label_intents_in_doubt of all callers": func(p query.Page) error {
+			_, _, err := b.box.AllIntents(t.Context(), query.IntentFilter{}, p)
 			return err
 		},
-		"label_intents_parcel": func(p Page) error {
-			_, _, err := b.box.Intents(t.Context(), "fulfilment", IntentFilter{OrderID: order}, p)
+		"label_intents_parcel": func(p query.Page) error {
+			_, _, err := b.box.Intents(t.Context(), "fulfilment", query.IntentFilter{OrderID: order}, p)
 			return err
 		},
 	}
-	for name, f := range map[string]LabelFilter{
+	for name, f := range map[string]query.LabelFilter{
 		"labels_listed newest":        {NewestFirst: true},
 		"labels_listed active":        {Status: "active"},
 		"labels_listed active newest": {Status: "active", NewestFirst: true},
@@ -252,16 +255,16 @@ func TestListsReadAnIndex(t *testing.T) {
 		"labels_discarded":            {Status: "discarded"},
 		"labels_parcel newest":        {OrderID: order, NewestFirst: true},
 	} {
-		lists[name] = func(p Page) error {
+		lists[name] = func(p query.Page) error {
 			_, _, err := b.box.Labels(t.Context(), "fulfilment", f, p)
 			return err
 		}
 	}
-	for name, f := range map[string]IntentFilter{
+	for name, f := range map[string]query.IntentFilter{
 		"label_intents_by_caller": {}, "label_intents_by_shop": {Shop: "rare"}, "label_intents_by_carrier": {Carrier: "rare"},
-		"unsuccessful_intents_listed": {State: Failed},
+		"unsuccessful_intents_listed": {State: machine.Failed},
 	} {
-		lists[name] = func(p Page) error {
+		lists[name] = func(p query.Page) error {
 			_, _, err := b.box.Intents(t.Context(), "fulfilment", f, p)
 			return err
 		}
@@ -272,7 +275,7 @@ func TestListsReadAnIndex(t *testing.T) {
 		}
 		for name, list := range lists {
 			index, _, _ := strings.Cut(name, " ")
-			for _, p := range []Page{{Limit: 10}, {Limit: 10, After: after}} {
+			for _, p := range []query.Page{{Limit: 10}, {Limit: 10, After: after}} {
 				before := len(ear.heard())
 				require.NoError(t, list(p))
 				explained := 0
@@ -314,7 +317,7 @@ func TestSlowListsLeaveRoomForOrders(t *testing.T) {
 	lists := make(chan error, 2*b.db.Config().MaxConns)
 	for i := range cap(lists) {
 		go func() {
-			_, _, err := b.box.Labels(t.Context(), []string{"fulfilment", "returns"}[i%2], LabelFilter{Carrier: "rare"}, Page{Limit: 1})
+			_, _, err := b.box.Labels(t.Context(), []string{"fulfilment", "returns"}[i%2], query.LabelFilter{Carrier: "rare"}, query.Page{Limit: 1})
 			lists <- err
 		}()
 	}

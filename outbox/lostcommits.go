@@ -2,22 +2,19 @@ package outbox
 
 import (
 	"context"
-	"errors"
 	"sync"
 	"time"
 
 	"github.com/jackc/pgx/v5"
 	"go.uber.org/zap"
 
-	"waybill/carrier"
-	"waybill/internal/operations/audit"
-	"waybill/internal/operations/lineage"
-	"waybill/internal/platform/loop"
-	"waybill/internal/platform/monitor"
+	"waybill/internal/loop"
+	"waybill/internal/monitor"
+	"waybill/storage/lineage"
 )
 
 // CheckCommits looks for signs that the database is a copy or has lost commits. If it finds one, no job
-// calls a carrier until BeginRecovery or DismissLostCommits, unless a witness refutes the sign. See [Config.DetectLostCommits].
+// calls a carrier until a recovery begins or is dismissed, unless a witness refutes the sign. See [Config.DetectLostCommits].
 func (o *Outbox) CheckCommits(ctx context.Context) error {
 	known := o.lineage.Reason()
 	reason, err := o.lineage.Check(ctx)
@@ -63,26 +60,9 @@ func (o *Outbox) startWitnessing(ctx context.Context) (stop func(context.Context
 	}
 }
 
-// LineageQuestion returns why the database may be a copy or may have lost commits, or "". It changes nothing.
-func (o *Outbox) LineageQuestion(ctx context.Context) (string, error) {
-	return lineage.Question(ctx, o.db)
-}
-
 // Inert reports whether nothing outside the database may be changed, because CheckCommits has not
 // verified the server. It is always false without [Config.DetectLostCommits].
 func (o *Outbox) Inert() bool { return o.cfg.DetectLostCommits && !o.lineage.Verified() }
-
-// DismissLostCommits releases held purchases without a recovery. It is for a planned switchover or
-// upgrade in which nothing was lost, and is recorded in the audit log.
-func (o *Outbox) DismissLostCommits(ctx context.Context, actor, why string) error {
-	if actor == "" || why == "" {
-		return errors.New("a dismissal requires an actor and a reason")
-	}
-	_, err := o.db.Exec(ctx, `
-		WITH acknowledged AS (`+lineage.Acknowledge+`)
-		`+audit.Insert+`VALUES ($1, $2, 'database', $3)`, carrier.Sanitise(actor), audit.DismissRecovery, carrier.Sanitise(why))
-	return err
-}
 
 // requireLineage fails if lost commits are being detected and the server has not been verified.
 func (o *Outbox) requireLineage(ctx context.Context, tx pgx.Tx) error {

@@ -9,9 +9,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/operations/lineage"
-	"waybill/internal/platform/pgcluster"
+	"waybill/internal/pgcluster"
 	"waybill/migrations"
+	"waybill/outbox/machine"
+	"waybill/storage/lineage"
 	"waybill/test/pgrig"
 	"waybill/test/testdb"
 )
@@ -61,8 +62,8 @@ func TestLostCommitsHoldPurchases(t *testing.T) {
 			if tt.lost {
 				requireSnooze(t, b.work(id))
 				_, cancelled := b.accepted()
-				require.Equal(t, Pending, b.cancel(cancelled).State, "its call may be among the lost commits")
-				require.NoError(t, b.box.DismissLostCommits(t.Context(), "ops", "planned"))
+				require.Equal(t, machine.Pending, b.cancel(cancelled).State, "its call may be among the lost commits")
+				require.NoError(t, recoveries(b.box).Dismiss(t.Context(), "ops", "planned"))
 				require.NoError(t, b.box.CheckCommits(t.Context()))
 			}
 			require.Zero(t, b.carrier.callCount())
@@ -115,7 +116,7 @@ func TestWitnessMissesACommitAfterItsLastHeartbeat(t *testing.T) {
 			}
 
 			require.NoError(t, b.box.CheckCommits(t.Context()))
-			reason, err := b.box.LineageQuestion(t.Context())
+			reason, err := recoveries(b.box).Question(t.Context())
 			require.NoError(t, err)
 			require.Equal(t, tt.lose, b.box.Inert(), reason)
 			require.Equal(t, tt.lose, strings.Contains(reason, "lacks a commit"), reason)

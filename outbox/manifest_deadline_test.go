@@ -3,19 +3,22 @@ package outbox
 import (
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/accept"
+	"waybill/outbox/manifest"
+	"waybill/outbox/query"
 )
 
 var untilMidnight = carrier.ManifestRules{Deadline: carrier.ManifestDeadline{Time: 24 * time.Hour}}
 
 // buyLate returns a label that was bought three days ago, and shipped on that day.
-func (m *manifesting) buyLate() Label {
+func (m *manifesting) buyLate() query.Label {
 	m.t.Helper()
-	l := m.buy(func(s *Submission) { s.Shipment.ShipDate = "" })
+	l := m.buy(func(s *accept.Submission) { s.Shipment.ShipDate = "" })
 	day, err := time.Parse(time.DateOnly, m.date)
 	require.NoError(m.t, err)
 	m.exec(`UPDATE labels SET bought_at = $2 WHERE label_id = $1`, l.ID, day.AddDate(0, 0, -5))
@@ -24,7 +27,7 @@ func (m *manifesting) buyLate() Label {
 
 func TestManifestDeadlines(t *testing.T) {
 	t.Parallel()
-	rejects := func(labels ...Label) manifestStep {
+	rejects := func(labels ...query.Label) manifestStep {
 		r := carrier.ManifestResult{Outcome: carrier.ManifestRejected, Code: "160398"}
 		for _, l := range labels {
 			r.Refused = append(r.Refused, l.TrackingNo)
@@ -35,11 +38,11 @@ func TestManifestDeadlines(t *testing.T) {
 	t.Run("DecideWhatIsOffered", func(t *testing.T) {
 		t.Parallel()
 		m := setupManifests(t, untilMidnight)
-		m.buy(func(s *Submission) { s.Shipment.TimeZone = "Asia/Tokyo" })
+		m.buy(func(s *accept.Submission) { s.Shipment.TimeZone = "Asia/Tokyo" })
 		m.buyLate()
 		day, err := time.Parse(time.DateOnly, m.date)
 		require.NoError(t, err)
-		ready := func(day time.Time) ManifestReadiness {
+		ready := func(day time.Time) manifest.Readiness {
 			r, err := m.manifests.Ready(t.Context(), ownScope, "", day.Format(time.DateOnly))
 			require.NoError(t, err)
 			return r

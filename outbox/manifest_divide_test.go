@@ -2,14 +2,16 @@ package outbox
 
 import (
 	"testing"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/manifest"
+	"waybill/outbox/revise"
 )
 
-func labelsByBatch(m Manifest) (ids [][]uuid.UUID) {
+func labelsByBatch(m manifest.Manifest) (ids [][]uuid.UUID) {
 	for _, b := range m.Batches {
 		ids = append(ids, b.LabelIDs)
 	}
@@ -40,7 +42,7 @@ func TestManifestBatchesAreDivided(t *testing.T) {
 		m := setupManifests(t, carrier.ManifestRules{})
 		first, held, second, third := m.buy(), m.buy(), m.buy(), m.buy()
 		made := m.create()
-		m.change(held, Change{Held: new(true)})
+		m.change(held, revise.Change{Held: new(true)})
 		m.account.rules.MaxParcels = 1
 		done := m.finish(made)
 		require.Equal(t, [][]uuid.UUID{{first.ID}, {second.ID}, {third.ID}}, labelsByBatch(done))

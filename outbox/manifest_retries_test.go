@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/outbox/internal/manifest"
+	"waybill/outbox/manifest"
 )
 
 // leaveAttempts uses up all but n attempts of every batch.

@@ -7,17 +7,22 @@ import (
 	"sync"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/rivertype"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/internal/contract/problem"
-	"waybill/internal/order/printing/printingtest"
+	"waybill/order/printing/printingtest"
+	"waybill/outbox/accept"
 	"waybill/outbox/internal/dispatch"
-	"waybill/outbox/internal/manifest"
+	"waybill/outbox/jobs"
+	"waybill/outbox/manifest"
+	"waybill/outbox/problem"
+	"waybill/outbox/purchase"
+	"waybill/outbox/query"
+	"waybill/outbox/revise"
 	"waybill/test/testdb"
 )
 
@@ -118,15 +123,15 @@ type manifesting struct {
 	*testBundle
 
 	account   *manifestCarrier
-	manifests *Manifests
-	sender    *Manifester
+	manifests *manifest.Service
+	sender    *manifest.Sender
 	date      string
 }
 
 var (
-	ownScope   = Scope{CallerID: "fulfilment"}
-	otherScope = Scope{CallerID: "returns"}
-	allScope   = Scope{All: true}
+	ownScope   = query.Scope{CallerID: "fulfilment"}
+	otherScope = query.Scope{CallerID: "returns"}
+	allScope   = query.Scope{All: true}
 )
 
 func setupManifests(t *testing.T, rules carrier.ManifestRules) *manifesting {
@@ -135,13 +140,13 @@ func setupManifests(t *testing.T, rules carrier.ManifestRules) *manifesting {
 	c := &manifestCarrier{piecesCarrier: pieces, rules: rules}
 	return &manifesting{
 		testBundle: b, account: c, manifests: b.box.Manifests(oneAccount{"sim", c}),
-		sender: b.box.NewManifester(map[string]Account{"sim": {Carrier: c, Timeout: 20 * time.Second}}),
+		sender: b.box.NewManifester(map[string]purchase.Account{"sim": {Carrier: c, Timeout: 20 * time.Second}}),
 		date:   time.Now().UTC().AddDate(0, 0, 2).Format(time.DateOnly),
 	}
 }
 
 // buyWith buys a label.
-func (b *testBundle) buyWith(changes ...func(*Submission)) Label {
+func (b *testBundle) buyWith(changes ...func(*accept.Submission)) query.Label {
 	b.t.Helper()
 	s := submission()
 	for _, change := range changes {
@@ -153,45 +158,45 @@ func (b *testBundle) buyWith(changes ...func(*Submission)) Label {
 	return b.label(s.CallerID, intent.LabelID)
 }
 
-func (b *testBundle) change(l Label, c Change) {
+func (b *testBundle) change(l query.Label, c revise.Change) {
 	b.t.Helper()
-	_, err := b.box.Revise(b.t.Context(), l.CallerID, l.ID, c, nil)
+	_, err := b.box.Revisions.Revise(b.t.Context(), l.CallerID, l.ID, c, nil)
 	require.NoError(b.t, err)
 }
 
-func (b *testBundle) markVoided(l Label) {
+func (b *testBundle) markVoided(l query.Label) {
 	b.t.Helper()
 	b.exec(`UPDATE labels SET void_state = 'voided', void_requested_at = now(), voided_at = now() WHERE label_id = $1`, l.ID)
 }
 
-func byOther(s *Submission) { s.CallerID = otherScope.CallerID }
+func byOther(s *accept.Submission) { s.CallerID = otherScope.CallerID }
 
-func inThreePieces(s *Submission) {
+func inThreePieces(s *accept.Submission) {
 	s.Shipment.Pieces = &carrier.Pieces{{WeightG: 1}, {WeightG: 2}, {WeightG: 3}}
 }
 
-func (m *manifesting) buy(changes ...func(*Submission)) Label {
+func (m *manifesting) buy(changes ...func(*accept.Submission)) query.Label {
 	m.t.Helper()
-	return m.buyWith(append([]func(*Submission){func(s *Submission) { s.Shipment.ShipDate = m.date }}, changes...)...)
+	return m.buyWith(append([]func(*accept.Submission){func(s *accept.Submission) { s.Shipment.ShipDate = m.date }}, changes...)...)
 }
 
-func (m *manifesting) try(scope Scope, labels ...Label) (Manifest, error) {
-	r := ManifestRequest{Key: uuid.NewString(), Carrier: "sim", ShipDate: m.date}
+func (m *manifesting) try(scope query.Scope, labels ...query.Label) (manifest.Manifest, error) {
+	r := manifest.Request{Key: uuid.New().String(), Carrier: "sim", ShipDate: m.date}
 	if len(labels) > 0 {
-		r = ManifestRequest{Key: r.Key, LabelIDs: idsOfLabels(labels...)}
+		r = manifest.Request{Key: r.Key, LabelIDs: idsOfLabels(labels...)}
 	}
 	made, _, err := m.manifests.Create(m.t.Context(), scope, r)
 	return made, err
 }
 
-func (m *manifesting) create(labels ...Label) Manifest {
+func (m *manifesting) create(labels ...query.Label) manifest.Manifest {
 	m.t.Helper()
 	made, err := m.try(ownScope, labels...)
 	require.NoError(m.t, err)
 	return made
 }
 
-func (m *manifesting) get(scope Scope, id uuid.UUID) Manifest {
+func (m *manifesting) get(scope query.Scope, id uuid.UUID) manifest.Manifest {
 	m.t.Helper()
 	found, err := m.manifests.Get(m.t.Context(), scope, id)
 	require.NoError(m.t, err)
@@ -206,7 +211,7 @@ func (m *manifesting) step() (steps int) {
 		WITH due AS (UPDATE manifest_batches SET next_at = now() WHERE next_at IS NOT NULL RETURNING batch_id, batch_no)
 		SELECT ARRAY(SELECT batch_id FROM due ORDER BY batch_no)`).Scan(&ids))
 	for _, id := range ids {
-		err := m.sender.Work(m.t.Context(), &river.Job[SendManifest]{JobRow: &rivertype.JobRow{Attempt: 1}, Args: SendManifest{BatchID: id, Carrier: "sim"}})
+		err := m.sender.Work(m.t.Context(), &river.Job[jobs.SendManifest]{JobRow: &rivertype.JobRow{Attempt: 1}, Args: jobs.SendManifest{BatchID: id, Carrier: "sim"}})
 		if err != nil {
 			require.ErrorAs(m.t, err, new(*river.JobSnoozeError))
 		}
@@ -214,7 +219,7 @@ func (m *manifesting) step() (steps int) {
 	return len(ids)
 }
 
-func (m *manifesting) finish(made Manifest) Manifest {
+func (m *manifesting) finish(made manifest.Manifest) manifest.Manifest {
 	m.t.Helper()
 	for range 10 {
 		if m.step() == 0 {
@@ -229,14 +234,14 @@ func (m *manifesting) endCall() {
 	m.exec(`UPDATE manifest_batches SET last_call_until = now(), locked_until = CASE WHEN locked_until IS NOT NULL THEN now() END`)
 }
 
-func idsOfLabels(labels ...Label) (ids []uuid.UUID) {
+func idsOfLabels(labels ...query.Label) (ids []uuid.UUID) {
 	for _, l := range labels {
 		ids = append(ids, l.ID)
 	}
 	return ids
 }
 
-func leftOff(m Manifest) map[uuid.UUID]string {
+func leftOff(m manifest.Manifest) map[uuid.UUID]string {
 	reasons := map[uuid.UUID]string{}
 	for _, l := range m.LeftOff {
 		reasons[l.LabelID] = l.Reason
@@ -259,12 +264,14 @@ func TestManifestContents(t *testing.T) {
 		t.Parallel()
 		m := setupManifests(t, carrier.ManifestRules{MaxParcels: 3})
 		first, pieces, last := m.buy(), m.buy(inThreePieces), m.buy()
-		elsewhere := m.buy(func(s *Submission) { s.Shipment.ShipFrom.PostalCode = "89501" })
-		m.buy(func(s *Submission) { s.Shipment.ShipDate = time.Now().UTC().AddDate(0, 0, 4).Format(time.DateOnly) })
+		elsewhere := m.buy(func(s *accept.Submission) { s.Shipment.ShipFrom.PostalCode = "89501" })
+		m.buy(func(s *accept.Submission) {
+			s.Shipment.ShipDate = time.Now().UTC().AddDate(0, 0, 4).Format(time.DateOnly)
+		})
 		m.buy(byOther)
 		ready, err := m.manifests.Ready(t.Context(), ownScope, "", m.date)
 		require.NoError(t, err)
-		require.Equal(t, []ManifestGroup{
+		require.Equal(t, []manifest.Group{
 			{Carrier: "sim", ShipDate: m.date, Origin: "Springfield 62701", Labels: 3, Parcels: 5, LeftOff: map[string]int{}},
 			{Carrier: "sim", ShipDate: m.date, Origin: "Springfield 89501", Labels: 1, Parcels: 1, LeftOff: map[string]int{}},
 		}, ready.Groups)
@@ -274,13 +281,13 @@ func TestManifestContents(t *testing.T) {
 		require.Equal(t, 4, m.count(`SELECT count(*) FROM river_job WHERE kind = 'send_manifest' AND queue = 'handover'`))
 		done := m.finish(made)
 		require.Equal(t, "created", done.State)
-		for i, l := range []Label{first, pieces, last, elsewhere} {
+		for i, l := range []query.Label{first, pieces, last, elsewhere} {
 			require.Equal(t, []uuid.UUID{l.ID}, done.Batches[i].LabelIDs)
 			require.Equal(t, made.ID, m.label(l.CallerID, l.ID).ManifestID)
 		}
 		require.Equal(t, pieces.Pieces.Numbers(), m.account.forms[1].TrackingNos)
 		require.Equal(t, "id-"+pieces.TrackingNo, m.account.sent[1].Parcels[0].PieceID)
-		require.EqualValues(t, FirstRevision, m.label(first.CallerID, first.ID).Revision)
+		require.EqualValues(t, query.FirstRevision, m.label(first.CallerID, first.ID).Revision)
 		document, err := m.manifests.Document(t.Context(), ownScope, made.ID, 4)
 		require.NoError(t, err)
 		require.Equal(t, "%PDF form", string(document.Content))
@@ -305,7 +312,7 @@ func TestManifestContents(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, 2, ready.Groups[0].Labels)
 		require.Zero(t, ready.CountedSince)
-		made, _, err := m.manifests.Create(t.Context(), allScope, ManifestRequest{Key: "k", Carrier: "sim", ShipDate: m.date})
+		made, _, err := m.manifests.Create(t.Context(), allScope, manifest.Request{Key: "k", Carrier: "sim", ShipDate: m.date})
 		require.NoError(t, err)
 		require.Equal(t, []uuid.UUID{oldest.ID, newest.ID}, made.Batches[0].LabelIDs)
 		require.False(t, made.Truncated)
@@ -315,13 +322,13 @@ func TestManifestContents(t *testing.T) {
 		t.Parallel()
 		m := setupManifests(t, carrier.ManifestRules{})
 		taken, held, voided, voiding, replaced, erased, foreign := m.buy(), m.buy(), m.buy(), m.buy(), m.buy(), m.buy(), m.buy(byOther)
-		express := m.buy(func(s *Submission) { s.Shipment.Service = "express" })
-		reprint := m.buy(func(s *Submission) { s.Parcel = replaced.Parcel; s.Parcel.LabelVersion = 2 })
+		express := m.buy(func(s *accept.Submission) { s.Shipment.Service = "express" })
+		reprint := m.buy(func(s *accept.Submission) { s.Parcel = replaced.Parcel; s.Parcel.LabelVersion = 2 })
 		m.create(taken)
-		m.change(held, Change{Held: new(true)})
-		m.change(voiding, Change{Void: true})
+		m.change(held, revise.Change{Held: new(true)})
+		m.change(voiding, revise.Change{Void: true})
 		m.markVoided(voided)
-		m.must(m.box.EraseOrder(t.Context(), "", erased.Parcel.Order(), "ada", "asked"))
+		m.must(m.box.Maintenance.EraseOrder(t.Context(), "", erased.Parcel.Order(), "ada", "asked"))
 		done := m.finish(m.create(taken, held, voided, voiding, replaced, erased, foreign, express, reprint, reprint))
 		require.Equal(t, map[uuid.UUID]string{
 			taken.ID: "already_manifested", held.ID: "held", voided.ID: "voided", voiding.ID: "voiding", replaced.ID: "replaced",
@@ -329,7 +336,7 @@ func TestManifestContents(t *testing.T) {
 		}, leftOff(done))
 		require.Equal(t, []uuid.UUID{reprint.ID}, done.Batches[0].LabelIDs)
 		_, err := m.manifests.Get(t.Context(), otherScope, done.ID)
-		require.ErrorIs(t, err, ErrNotFound, "naming a label does not show the manifest to its owner")
+		require.ErrorIs(t, err, problem.ErrNotFound, "naming a label does not show the manifest to its owner")
 	})
 
 	t.Run("TakeTheVersionThatMayShip", func(t *testing.T) {
@@ -337,7 +344,7 @@ func TestManifestContents(t *testing.T) {
 		m := setupManifests(t, carrier.ManifestRules{})
 		for _, c := range printingtest.Reprints {
 			first := m.buy()
-			versions := []Label{first, m.buy(func(s *Submission) { s.Parcel = first.Parcel; s.Parcel.LabelVersion = 2 })}
+			versions := []query.Label{first, m.buy(func(s *accept.Submission) { s.Parcel = first.Parcel; s.Parcel.LabelVersion = 2 })}
 			m.exec(`UPDATE labels SET `+c.Change+` WHERE label_id = $1`, versions[1].ID)
 			done := m.finish(m.create(versions...))
 			require.Equal(t, []uuid.UUID{versions[c.Ships-1].ID}, done.Batches[0].LabelIDs, c.Change)
@@ -350,14 +357,14 @@ func TestManifestContents(t *testing.T) {
 		m := setupManifests(t, carrier.ManifestRules{})
 		good, held, voiding := m.buy(), m.buy(), m.buy()
 		made := m.create()
-		m.change(held, Change{Held: new(true)})
-		m.change(voiding, Change{Void: true})
+		m.change(held, revise.Change{Held: new(true)})
+		m.change(voiding, revise.Change{Void: true})
 		require.Equal(t, map[uuid.UUID]string{held.ID: "held", voiding.ID: "voiding"}, leftOff(m.finish(made)))
 		require.Equal(t, []string{good.TrackingNo}, m.account.forms[0].TrackingNos)
 
-		m.change(held, Change{Held: new(false)})
+		m.change(held, revise.Change{Held: new(false)})
 		made = m.create()
-		m.change(held, Change{Held: new(true)})
+		m.change(held, revise.Change{Held: new(true)})
 		require.Equal(t, "empty", m.finish(made).State)
 		require.Len(t, m.account.sent, 1)
 	})
@@ -365,9 +372,11 @@ func TestManifestContents(t *testing.T) {
 	t.Run("IncludeALabelThatWasBoughtAfterItsShipDate", func(t *testing.T) {
 		t.Parallel()
 		m := setupManifests(t, carrier.ManifestRules{})
-		late := m.buy(func(s *Submission) { s.Shipment.ShipDate, s.Shipment.TimeZone = "2020-01-01", "Pacific/Kiritimati" })
+		late := m.buy(func(s *accept.Submission) {
+			s.Shipment.ShipDate, s.Shipment.TimeZone = "2020-01-01", "Pacific/Kiritimati"
+		})
 		m.date = late.BoughtAt.UTC().Add(14 * time.Hour).Format(time.DateOnly)
-		redated := m.buy(func(s *Submission) { s.Shipment.ShipDate = "2020-01-01" })
+		redated := m.buy(func(s *accept.Submission) { s.Shipment.ShipDate = "2020-01-01" })
 		m.exec(`UPDATE label_intents SET remote_id = $2 WHERE intent_id = $1`, redated.IntentID, m.date)
 		require.Equal(t, 2, m.finish(m.create()).LabelCount)
 		require.Equal(t, m.date, m.account.sent[0].Shipment.ShipDate)
@@ -379,10 +388,10 @@ func TestManifestContents(t *testing.T) {
 		for range 5 {
 			m.buy()
 		}
-		made, errs := make([]Manifest, 4), make([]error, 4)
+		made, errs := make([]manifest.Manifest, 4), make([]error, 4)
 		var wg sync.WaitGroup
 		for i := range made {
-			wg.Go(func() { made[i], errs[i] = m.try(Scope{CallerID: fmt.Sprint("operator", i), All: true}) })
+			wg.Go(func() { made[i], errs[i] = m.try(query.Scope{CallerID: fmt.Sprint("operator", i), All: true}) })
 		}
 		wg.Wait()
 		total := 0
@@ -401,7 +410,7 @@ func TestManifestContents(t *testing.T) {
 		t.Parallel()
 		m := setupManifests(t, carrier.ManifestRules{})
 		m.buy()
-		r := ManifestRequest{Key: "close", Carrier: "sim", ShipDate: m.date}
+		r := manifest.Request{Key: "close", Carrier: "sim", ShipDate: m.date}
 		made, replayed, err := m.manifests.Create(t.Context(), ownScope, r)
 		require.NoError(t, err)
 		require.False(t, replayed)
@@ -433,7 +442,7 @@ func TestManifestOutcomes(t *testing.T) {
 		made := m.create()
 		m.step()
 		require.Equal(t, "outcome_unknown", m.get(ownScope, made.ID).Batches[0].Reason)
-		m.change(l, Change{Held: new(true)})
+		m.change(l, revise.Change{Held: new(true)})
 		done := m.finish(made)
 		require.Equal(t, []any{"created", 1}, []any{done.State, done.LabelCount}, "the label is on the form, held or not")
 		require.Len(t, m.account.sent, 1)
@@ -628,10 +637,10 @@ func TestManifestJobs(t *testing.T) {
 		m.create()
 		m.exec(`DELETE FROM river_job`)
 		m.exec(`UPDATE manifest_batches SET next_at = now() - interval '1 minute'`)
-		require.Equal(t, 1, m.must(m.box.RequeueOrphans(t.Context())))
-		require.Zero(t, m.must(m.box.RequeueOrphans(t.Context())))
+		require.Equal(t, 1, m.must(requeueOrphans(t.Context(), m.box)))
+		require.Zero(t, m.must(requeueOrphans(t.Context(), m.box)))
 		m.exec(`UPDATE river_job SET state = 'running', attempted_at = now() - interval '1 hour'`)
-		require.Equal(t, 1, m.must(m.box.ReviveJobs(t.Context())))
+		require.Equal(t, 1, m.must(m.box.Maintenance.ReviveJobs(t.Context())))
 	})
 
 	t.Run("GoAheadOfAWave", func(t *testing.T) {
@@ -641,11 +650,11 @@ func TestManifestJobs(t *testing.T) {
 		c := &manifestCarrier{piecesCarrier: &piecesCarrier{fakeCarrier: b.carrier}}
 		account.Carrier = c
 		m := &manifesting{testBundle: b, account: c, manifests: b.box.Manifests(oneAccount{"sim", c})}
-		m.sender = b.box.NewManifester(map[string]Account{"sim": account})
+		m.sender = b.box.NewManifester(map[string]purchase.Account{"sim": account})
 		b.nextSlot()
 		made := m.create(b.buyWith())
-		b.parked(from("fulfilment", PriorityHigh))
-		job := &river.Job[SendManifest]{JobRow: &rivertype.JobRow{Attempt: 1}}
+		b.parked(from("fulfilment", query.PriorityHigh))
+		job := &river.Job[jobs.SendManifest]{JobRow: &rivertype.JobRow{Attempt: 1}}
 		require.NoError(t, b.db.QueryRow(t.Context(), `SELECT id, args FROM river_job WHERE kind = 'send_manifest'`).Scan(&job.ID, &job.Args))
 		require.ErrorIs(t, m.sender.Work(t.Context(), job), dispatch.Parked)
 		require.Equal(t, "account_busy", m.get(ownScope, made.ID).Batches[0].Reason)
@@ -666,8 +675,8 @@ func TestClosingAWholeAccount(t *testing.T) {
 		own, held, foreign := m.buy(), m.buy(), m.buy(byOther)
 		_, err := m.try(ownScope, own)
 		require.Contains(t, requireRefusal(t, err, problem.ManifestBlocked), held.ID.String())
-		m.change(held, Change{Held: new(true)})
-		m.change(foreign, Change{Held: new(true)})
+		m.change(held, revise.Change{Held: new(true)})
+		m.change(foreign, revise.Change{Held: new(true)})
 		_, err = m.try(ownScope)
 		detail := requireRefusal(t, err, problem.ManifestBlocked)
 		require.Contains(t, detail, held.ID.String())
@@ -679,7 +688,7 @@ func TestClosingAWholeAccount(t *testing.T) {
 		t.Parallel()
 		m := setupManifests(t, whole)
 		first, voiding := m.buy(), m.buy()
-		m.change(voiding, Change{Void: true})
+		m.change(voiding, revise.Change{Void: true})
 		made := m.create()
 		m.step()
 		require.Equal(t, "waiting_for_voids", m.get(ownScope, made.ID).Batches[0].Reason)
@@ -700,9 +709,9 @@ func TestClosingAWholeAccount(t *testing.T) {
 		m.buy()
 		l := m.buy()
 		made := m.create()
-		m.change(l, Change{Held: new(true)})
+		m.change(l, revise.Change{Held: new(true)})
 		require.Equal(t, "labels_held", m.finish(made).Batches[0].Reason)
-		m.change(l, Change{Void: true})
+		m.change(l, revise.Change{Void: true})
 		made = m.create()
 		m.exec(`UPDATE manifest_batches SET created_at = now() - interval '4 days', void_waits = $1`, manifest.VoidWaits.Attempts-2)
 		for range 3 {
@@ -722,25 +731,25 @@ func TestClosingAWholeAccount(t *testing.T) {
 		done := m.finish(m.create())
 		require.Equal(t, []uuid.UUID{own.ID}, done.Batches[0].LabelIDs)
 		require.Equal(t, []uuid.UUID{foreign.ID}, m.get(otherScope, done.ID).Batches[0].LabelIDs)
-		for _, scope := range []Scope{ownScope, otherScope} {
+		for _, scope := range []query.Scope{ownScope, otherScope} {
 			_, err := m.manifests.Document(t.Context(), scope, done.ID, 1)
 			requireRefusal(t, err, problem.Forbidden)
 		}
 		_, err := m.manifests.Document(t.Context(), allScope, done.ID, 1)
 		require.NoError(t, err)
 		_, err = m.manifests.Cancel(t.Context(), otherScope, done.ID)
-		require.ErrorIs(t, err, ErrNotFound)
+		require.ErrorIs(t, err, problem.ErrNotFound)
 	})
 
 	t.Run("MayListAPurchaseThatWasInFlight", func(t *testing.T) {
 		t.Parallel()
 		m := setupManifests(t, whole)
 		m.buy()
-		var foreign Label
+		var foreign query.Label
 		m.account.script = append(m.account.script, madeBut(func(*carrier.ManifestResult) { foreign = m.buy(byOther) }))
 		done := m.finish(m.create())
 		require.Equal(t, "restricted", done.Forms[0].DocumentState)
-		m.must(m.box.EraseOrder(t.Context(), "", foreign.Parcel.Order(), "ada", "asked"))
+		m.must(m.box.Maintenance.EraseOrder(t.Context(), "", foreign.Parcel.Order(), "ada", "asked"))
 		require.Equal(t, "expired", m.get(allScope, done.ID).Forms[0].DocumentState)
 	})
 }
@@ -750,7 +759,9 @@ func TestManifestFormsAreDeleted(t *testing.T) {
 	m := setupManifests(t, carrier.ManifestRules{MaxParcels: 1})
 	inFlight, erased := m.buy(), m.buy()
 	m.buy()
-	erase := func(l Label) { m.must(m.box.EraseOrder(t.Context(), "", l.Parcel.Order(), "ada", "asked")) }
+	erase := func(l query.Label) {
+		m.must(m.box.Maintenance.EraseOrder(t.Context(), "", l.Parcel.Order(), "ada", "asked"))
+	}
 	m.account.script = append(m.account.script, madeBut(func(*carrier.ManifestResult) { erase(inFlight) }))
 	done := m.finish(m.create())
 	stored := func() int { return m.count(`SELECT count(*) FROM manifest_forms WHERE content IS NOT NULL`) }
@@ -758,9 +769,9 @@ func TestManifestFormsAreDeleted(t *testing.T) {
 	erase(erased)
 	_, err := m.manifests.Document(t.Context(), ownScope, done.ID, 2)
 	requireRefusal(t, err, problem.DocumentExpired)
-	m.must(m.box.ExpireDocuments(t.Context(), time.Hour))
+	m.must(m.box.Maintenance.ExpireDocuments(t.Context(), time.Hour))
 	require.Equal(t, 1, stored())
 	m.exec(`UPDATE manifest_forms SET created_at = now() - interval '2 hours'`)
-	require.Equal(t, 1, m.must(m.box.ExpireDocuments(t.Context(), time.Hour)))
+	require.Equal(t, 1, m.must(m.box.Maintenance.ExpireDocuments(t.Context(), time.Hour)))
 	require.Zero(t, stored())
 }

@@ -4,11 +4,17 @@ import (
 	"sync"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/rivertype"
 	"github.com/stretchr/testify/require"
+
+	"waybill/outbox/accept"
+	"waybill/outbox/events"
+	"waybill/outbox/jobs"
+	"waybill/outbox/purchase"
+	"waybill/outbox/revise"
 )
 
 // TestReprintsVoidsAndEventsMeet: two processes buy reprints, each of which has the label before voided, while its
@@ -20,16 +26,16 @@ func TestReprintsVoidsAndEventsMeet(t *testing.T) {
 	b := setup(t, keyed)
 	b.warm()
 	second := setupOn(t, b.db, b.carrier)
-	voider := b.box.NewVoider(map[string]Account{"sim": {Carrier: b.carrier, Timeout: b.box.cfg.Lease / 3}})
+	voider := b.box.NewVoider(map[string]purchase.Account{"sim": {Carrier: b.carrier, Timeout: b.box.cfg.Lease / 3}})
 	b.exec(`INSERT INTO callers (caller_id) VALUES ('fulfilment')`)
 	b.exec(`
 		INSERT INTO webhook_endpoints (endpoint_id, caller_id, url, types, secret)
 		VALUES (gen_random_uuid(), 'fulfilment', 'https://orders.example.com/', '{}', sha256('secret'))`)
-	void := func(by *testBundle, s Submission, id uuid.UUID) {
-		_, err := by.box.Revise(t.Context(), s.CallerID, id, Change{Void: true}, nil)
+	void := func(by *testBundle, s accept.Submission, id uuid.UUID) {
+		_, err := by.box.Revisions.Revise(t.Context(), s.CallerID, id, revise.Change{Void: true}, nil)
 		require.NoError(t, err)
-		require.NoError(t, voider.Work(t.Context(), &river.Job[VoidLabel]{
-			JobRow: &rivertype.JobRow{ID: 1, Attempt: 1}, Args: VoidLabel{LabelID: id, Carrier: "sim"},
+		require.NoError(t, voider.Work(t.Context(), &river.Job[jobs.VoidLabel]{
+			JobRow: &rivertype.JobRow{ID: 1, Attempt: 1}, Args: jobs.VoidLabel{LabelID: id, Carrier: "sim"},
 		}))
 	}
 	var buying, ringing sync.WaitGroup
@@ -41,9 +47,9 @@ func TestReprintsVoidsAndEventsMeet(t *testing.T) {
 				if (n+version)%2 == 0 {
 					buys, voids = second, b
 				}
-				a, err := buys.box.Accept(t.Context(), s)
+				a, err := buys.box.Orders.Accept(t.Context(), s)
 				require.NoError(t, err)
-				require.NoError(t, buys.buyer.Work(t.Context(), rung(BuyLabel{IntentID: a.IntentID, Carrier: "sim"})))
+				require.NoError(t, buys.buyer.Work(t.Context(), rung(jobs.BuyLabel{IntentID: a.IntentID, Carrier: "sim"})))
 				intent, err := buys.box.Intent(t.Context(), s.CallerID, a.IntentID)
 				require.NoError(t, err)
 				ordered := s
@@ -59,7 +65,7 @@ func TestReprintsVoidsAndEventsMeet(t *testing.T) {
 			case <-bought:
 				return
 			case <-time.After(time.Millisecond):
-				_, err := b.box.RequeueOrphans(t.Context())
+				_, err := requeueOrphans(t.Context(), b.box)
 				require.NoError(t, err)
 			}
 		}
@@ -70,7 +76,7 @@ func TestReprintsVoidsAndEventsMeet(t *testing.T) {
 	require.Zero(t, b.count(`SELECT deadlocks FROM pg_stat_database WHERE datname = current_database()`))
 	require.Equal(t, parcels*versions, b.count(`SELECT count(*) FROM labels WHERE void_state = 'voided' AND revision = 3`))
 	require.Equal(t, parcels*(versions-1), b.count(`SELECT count(*) FROM labels WHERE replaced_at IS NOT NULL`))
-	for _, event := range []EventType{IntentPurchased, LabelVoided} {
+	for _, event := range []events.Type{events.IntentPurchased, events.LabelVoided} {
 		require.Equal(t, parcels*versions, b.count(`SELECT count(DISTINCT intent_id) FROM webhook_deliveries WHERE type = $1`, event))
 		require.Equal(t, parcels*versions, b.count(`SELECT count(*) FROM webhook_deliveries WHERE type = $1`, event))
 	}

@@ -10,15 +10,18 @@ import (
 
 	"waybill/carrier"
 	"waybill/migrations"
+	"waybill/outbox/accept"
+	"waybill/outbox/purchase"
+	"waybill/outbox/query"
 	"waybill/test/testdb"
 )
 
 const privateValue = "gift for Zebedee"
 
-var someMetadata = NewMetadata(map[string]string{"note": privateValue, "cart": "7"})
+var someMetadata = query.NewMetadata(map[string]string{"note": privateValue, "cart": "7"})
 
 // boughtWithMetadata buys a label for an order that has someMetadata.
-func (b *testBundle) boughtWithMetadata() (Submission, Label) {
+func (b *testBundle) boughtWithMetadata() (accept.Submission, query.Label) {
 	b.t.Helper()
 	s := submission()
 	s.Metadata = someMetadata
@@ -46,26 +49,26 @@ func TestMetadataIsStoredOnlyInItsOwnTable(t *testing.T) {
 	b.accepted()
 	refused := withBody(s, "another order for the same parcel")
 	refused.Key = "another-key"
-	require.Equal(t, ParcelLabelled, b.accept(refused).Kind)
+	require.Equal(t, accept.ParcelLabelled, b.accept(refused).Kind)
 	require.Equal(t, 1, b.count(`SELECT count(*) FROM intent_metadata`))
 }
 
 func TestMetadataIsErasedWithItsOrder(t *testing.T) {
 	t.Parallel()
-	for name, erase := range map[string]func(*testBundle, Submission){
-		"OnRequestUnderTheRoleOfTheAPI": func(b *testBundle, s Submission) {
+	for name, erase := range map[string]func(*testBundle, accept.Submission){
+		"OnRequestUnderTheRoleOfTheAPI": func(b *testBundle, s accept.Submission) {
 			role := testdb.Role(b.t, b.db)
 			require.NoError(b.t, migrations.Grant(b.t.Context(), b.db, migrations.Roles{API: role}))
 			api := setupOn(b.t, testdb.Pool(b.t, testdb.As(b.db.Config().ConnString(), role)), b.carrier)
-			_, err := api.box.EraseOrder(b.t.Context(), "", s.Parcel.Order(), "ada", "asked")
+			_, err := api.box.Maintenance.EraseOrder(b.t.Context(), "", s.Parcel.Order(), "ada", "asked")
 			require.NoError(b.t, err)
 		},
-		"ByRetention": func(b *testBundle, _ Submission) {
-			_, err := b.box.ExpirePersonalData(b.t.Context(), time.Nanosecond)
+		"ByRetention": func(b *testBundle, _ accept.Submission) {
+			_, err := b.box.Maintenance.ExpirePersonalData(b.t.Context(), time.Nanosecond)
 			require.NoError(b.t, err)
 		},
-		"ByAnOutdatedProgram": func(b *testBundle, _ Submission) { b.exec(`UPDATE label_intents SET erased_at = now()`) },
-		"ByArchiving":         func(b *testBundle, _ Submission) { b.archiveAll() },
+		"ByAnOutdatedProgram": func(b *testBundle, _ accept.Submission) { b.exec(`UPDATE label_intents SET erased_at = now()`) },
+		"ByArchiving":         func(b *testBundle, _ accept.Submission) { b.archiveAll() },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -83,7 +86,7 @@ func TestMetadataIsErasedWithItsOrder(t *testing.T) {
 			require.True(t, stored.Erased)
 			require.Empty(t, stored.Metadata)
 			require.Equal(t, s.Shipment.WeightG, stored.Shipment.WeightG)
-			require.Equal(t, Final, b.accept(s).Kind)
+			require.Equal(t, accept.Final, b.accept(s).Kind)
 		})
 	}
 }
@@ -97,7 +100,7 @@ func TestDeliveryEstimateIsKeptIfItIsPlausible(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b := setup(t, carrier.Capabilities{Key: &carrier.Key{}})
-			b.use(map[string]Account{"sim": {Carrier: estimating{b.carrier, tt.given}, Timeout: 10 * time.Second}})
+			b.use(map[string]purchase.Account{"sim": {Carrier: estimating{b.carrier, tt.given}, Timeout: 10 * time.Second}})
 			s, l := b.boughtWithMetadata()
 			require.Equal(t, tt.want, l.Delivery)
 

@@ -6,40 +6,37 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
-	"waybill/internal/platform/monitor"
-	"waybill/outbox/internal/accept"
-	"waybill/outbox/internal/maintenance"
-	"waybill/outbox/internal/purchase"
+	"waybill/internal/monitor"
+	"waybill/outbox/accept"
+	"waybill/outbox/maintenance"
+	"waybill/outbox/purchase"
 )
 
 // Metrics are the outbox's Prometheus metrics. docs/reference.md describes them.
 type Metrics struct {
 	with promauto.Factory
 
-	accept    *accept.Metrics
-	purchase  *purchase.Metrics
-	gauges    *maintenance.Gauges
-	batchSize *prometheus.HistogramVec
+	accept      *accept.Metrics
+	purchase    *purchase.Metrics
+	maintenance *maintenance.Metrics
+	batchSize   *prometheus.HistogramVec
 
-	sweptKeys, requeuedJobs, documentFallbacks prometheus.Counter
-	lostCommits, breakerOpen                   *monitor.Gauge
+	documentFallbacks        prometheus.Counter
+	lostCommits, breakerOpen *monitor.Gauge
 }
 
 // NewMetrics registers the outbox's metrics.
 func NewMetrics(reg prometheus.Registerer) *Metrics {
 	with := promauto.With(reg)
-	counter := func(name, help string) prometheus.Counter {
-		return with.NewCounter(prometheus.CounterOpts{Name: name, Help: help})
-	}
 	return &Metrics{
-		with: with, accept: accept.NewMetrics(reg), purchase: purchase.NewMetrics(reg), gauges: maintenance.NewGauges(reg),
+		with: with, accept: accept.NewMetrics(reg), purchase: purchase.NewMetrics(reg), maintenance: maintenance.NewMetrics(reg),
 		batchSize: with.NewHistogramVec(prometheus.HistogramOpts{
 			Name: "waybill_batch_size", Help: "Items in one group commit, by step.", Buckets: prometheus.ExponentialBuckets(1, 2, 9),
 		}, []string{"step"}),
-		sweptKeys:         counter("waybill_swept_keys_total", "Expired idempotency keys deleted."),
-		requeuedJobs:      counter("waybill_rung_jobs_total", "Jobs inserted or revived for work that had no live job."),
-		documentFallbacks: counter("waybill_document_fallbacks_total", "Labels whose documents went to Postgres because object storage failed."),
-		lostCommits:       monitor.NewGauge(reg, "waybill_lost_commits", "1 while purchases wait because the database may have lost commits."),
+		documentFallbacks: with.NewCounter(prometheus.CounterOpts{
+			Name: "waybill_document_fallbacks_total", Help: "Labels whose documents went to Postgres because object storage failed.",
+		}),
+		lostCommits: monitor.NewGauge(reg, "waybill_lost_commits", "1 while purchases wait because the database may have lost commits."),
 		breakerOpen: monitor.NewGauge(reg, "waybill_breaker_open",
 			"1 while the carrier is down: its purchases keep failing or it is over its doubt budget.", "carrier"),
 	}
@@ -51,10 +48,10 @@ func (m *Metrics) watch(o *Outbox) {
 		m.with.NewGaugeFunc(prometheus.GaugeOpts{Name: name, Help: help, ConstLabels: labels}, func() float64 { return float64(read()) })
 	}
 	gauge("waybill_accepts_under_way", "Submissions that wait for their commit.", nil,
-		func() int { waiting, _ := o.accept.Admission.Occupancy(); return waiting })
+		func() int { waiting, _ := o.Orders.Admission.Occupancy(); return waiting })
 	gauge("waybill_accepts_room", "Submissions that may wait for their commit; one caller alone may have half as many.", nil,
-		func() int { _, room := o.accept.Admission.Occupancy(); return room })
-	depths := map[string]func() int{"accept": o.accept.QueueDepth, routeStep: o.purchases.QueueDepth, "answer": o.waiter.QueueDepth}
+		func() int { _, room := o.Orders.Admission.Occupancy(); return room })
+	depths := map[string]func() int{"accept": o.Orders.QueueDepth, routeStep: o.Purchases.QueueDepth, "answer": o.Waiter.QueueDepth}
 	maps.Copy(depths, o.intents.QueueDepths())
 	for step, depth := range depths {
 		gauge("waybill_queue_depth", "Items waiting for a group commit, by step.", prometheus.Labels{"step": step}, depth)

@@ -5,31 +5,34 @@ import (
 	"errors"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
 
+	"waybill/outbox/accept"
 	"waybill/outbox/internal/intent"
 	"waybill/outbox/internal/waiters"
+	"waybill/outbox/revise"
+	"waybill/outbox/settle"
 	"waybill/test/testdb"
 )
 
 // await starts a request that waits for an intent, and returns its future response.
-func (b *testBundle) await(first Answer) <-chan Answer {
+func (b *testBundle) await(first accept.Answer) <-chan accept.Answer {
 	b.t.Helper()
-	response := make(chan Answer, 1)
+	response := make(chan accept.Answer, 1)
 	go func() {
-		answer, err := b.box.Wait(b.t.Context(), first)
+		answer, err := b.box.Waiter.Wait(b.t.Context(), first)
 		if err != nil && b.t.Context().Err() == nil {
 			b.t.Errorf("waiting: %v", err)
 		}
 		response <- answer
 	}()
 	require.Eventually(b.t, func() bool {
-		waiting, _ := b.box.waiter.Hub.Status()
+		waiting, _ := b.box.Waiter.Hub.Status()
 		return waiting > 0
 	}, time.Minute, time.Millisecond)
 	return response
@@ -57,8 +60,8 @@ func TestNoTransactionNeedsANotification(t *testing.T) {
 	first := b.accept(submission())
 	response := b.await(first)
 	require.NoError(t, b.work(first.IntentID))
-	require.Equal(t, Final, (<-response).Kind)
-	_, err := b.box.Revise(t.Context(), "fulfilment", b.intent(first.IntentID).LabelID, Change{Void: true}, nil)
+	require.Equal(t, accept.Final, (<-response).Kind)
+	_, err := b.box.Revisions.Revise(t.Context(), "fulfilment", b.intent(first.IntentID).LabelID, revise.Change{Void: true}, nil)
 	require.NoError(t, err)
 
 	// A claim, and not a completion, sends this order to review.
@@ -66,8 +69,8 @@ func TestNoTransactionNeedsANotification(t *testing.T) {
 	b.claim(abandoned)
 	b.expireLease(abandoned)
 	require.NoError(t, b.work(abandoned))
-	require.NoError(t, b.box.Settle(t.Context(), Settlement{
-		IntentID: abandoned, Verdict: VerdictTryAgain, Attempts: b.row(abandoned).Attempts, Actor: "operator", Why: "not in the portal",
+	require.NoError(t, settleWithoutKey(t.Context(), b.box, settle.Settlement{
+		IntentID: abandoned, Verdict: settle.TryAgain, Attempts: b.row(abandoned).Attempts, Actor: "operator", Why: "not in the portal",
 	}))
 	require.NoError(t, b.work(abandoned))
 	require.Equal(t, []string{"intent.purchased", "intent.in_doubt", "intent.purchased"}, b.announced(endpoint))

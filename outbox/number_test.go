@@ -6,7 +6,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/outbox/internal/query"
+	"waybill/outbox/accept"
+	"waybill/outbox/machine"
+	"waybill/outbox/query"
+	"waybill/outbox/settle"
 )
 
 // ageLabels makes every label so old that its number may be another's.
@@ -20,7 +23,7 @@ func (b *testBundle) ageLabels() {
 func TestANumberThatComesRoundAgain(t *testing.T) {
 	t.Parallel()
 	const number = "794958005001"
-	sold := func(s Submission) *carrier.Label {
+	sold := func(s accept.Submission) *carrier.Label {
 		return &carrier.Label{
 			ID: number, TrackingNo: number, Reference: query.Reference(s.Parcel), Service: "ground", WeightG: 1450,
 			Cost:     carrier.Money{Cents: 600, Currency: "USD"},
@@ -28,7 +31,7 @@ func TestANumberThatComesRoundAgain(t *testing.T) {
 		}
 	}
 	// once sells the number to a parcel, long ago.
-	once := func(t *testing.T) (*testBundle, Submission) {
+	once := func(t *testing.T) (*testBundle, accept.Submission) {
 		t.Helper()
 		b := setup(t, blind)
 		s, id := b.accepted()
@@ -38,7 +41,7 @@ func TestANumberThatComesRoundAgain(t *testing.T) {
 		return b, s
 	}
 	// twice sells the number to two parcels, the second long after the first.
-	twice := func(t *testing.T, second carrier.Outcome) (*testBundle, Submission, Answer) {
+	twice := func(t *testing.T, second carrier.Outcome) (*testBundle, accept.Submission, accept.Answer) {
 		t.Helper()
 		b, _ := once(t)
 		s, id := b.accepted()
@@ -50,7 +53,7 @@ func TestANumberThatComesRoundAgain(t *testing.T) {
 	t.Run("IsTheNewLabels", func(t *testing.T) {
 		t.Parallel()
 		b, _, a := twice(t, carrier.Bought)
-		require.Equal(t, Purchased, b.row(a.IntentID).State)
+		require.Equal(t, machine.Purchased, b.row(a.IntentID).State)
 		require.Equal(t, 2, b.count(`SELECT count(*) FROM labels WHERE tracking_no = $1`, number))
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM labels WHERE carrier_label_id = $1 AND label_id = $2`, number, a.LabelID))
 	})
@@ -58,11 +61,11 @@ func TestANumberThatComesRoundAgain(t *testing.T) {
 	t.Run("IsTheNewLabelsIfAPersonSaysSo", func(t *testing.T) {
 		t.Parallel()
 		b, s, a := twice(t, carrier.Unknown)
-		require.Equal(t, SettledByPerson, b.row(a.IntentID).SettledBy)
-		require.NoError(t, b.box.Settle(t.Context(), Settlement{
-			IntentID: a.IntentID, Verdict: VerdictBought, Account: "SIM-1", Label: sold(s), Actor: "ops", Why: "the carrier's portal",
+		require.Equal(t, machine.SettledByPerson, b.row(a.IntentID).SettledBy)
+		require.NoError(t, settleWithoutKey(t.Context(), b.box, settle.Settlement{
+			IntentID: a.IntentID, Verdict: settle.Bought, Account: "SIM-1", Label: sold(s), Actor: "ops", Why: "the carrier's portal",
 		}))
-		require.Equal(t, Purchased, b.row(a.IntentID).State)
+		require.Equal(t, machine.Purchased, b.row(a.IntentID).State)
 	})
 
 	t.Run("IsNoNewLabelOfTheSameParcel", func(t *testing.T) {
@@ -71,12 +74,12 @@ func TestANumberThatComesRoundAgain(t *testing.T) {
 		again := b.accept(reprintOf(s))
 		b.carrier.will(reply{answer: carrier.Result{Outcome: carrier.Bought, Label: sold(s)}})
 		require.NoError(t, b.work(again.IntentID))
-		require.Equal(t, InDoubt, b.row(again.IntentID).State)
+		require.Equal(t, machine.InDoubt, b.row(again.IntentID).State)
 		spelled := sold(s)
 		spelled.TrackingNo = "7949 5800 5001"
-		require.ErrorIs(t, b.box.Settle(t.Context(), Settlement{
-			IntentID: again.IntentID, Verdict: VerdictBought, Account: "SIM-1", Label: spelled, Actor: "ops", Why: "the carrier's portal",
-		}), ErrLabelKnown)
+		require.ErrorIs(t, settleWithoutKey(t.Context(), b.box, settle.Settlement{
+			IntentID: again.IntentID, Verdict: settle.Bought, Account: "SIM-1", Label: spelled, Actor: "ops", Why: "the carrier's portal",
+		}), settle.ErrLabelKnown)
 	})
 
 	// The old label's document would be the new one's, with another recipient's address on it.
@@ -90,15 +93,15 @@ func TestANumberThatComesRoundAgain(t *testing.T) {
 		require.NoError(t, b.work(id))
 		b.exec(`UPDATE label_intents SET first_called_at = first_called_at - interval '119 days',
 			last_call_until = last_call_until - interval '119 days'`)
-		require.NoError(t, b.box.Settle(t.Context(), Settlement{
-			IntentID: id, Verdict: VerdictBought, Account: "SIM-1", Label: old, Actor: "reconcile", Why: "an invoice",
+		require.NoError(t, settleWithoutKey(t.Context(), b.box, settle.Settlement{
+			IntentID: id, Verdict: settle.Bought, Account: "SIM-1", Label: old, Actor: "reconcile", Why: "an invoice",
 		}))
 		other := submission()
 		other.CallerID = "returns"
 		a := b.accept(other)
 		c.will(reply{answer: carrier.Result{Outcome: carrier.Bought, Label: sold(other)}})
 		require.NoError(t, b.work(a.IntentID))
-		require.Equal(t, Purchased, b.row(a.IntentID).State)
+		require.Equal(t, machine.Purchased, b.row(a.IntentID).State)
 
 		label := b.accept(s).LabelID
 		require.NoError(t, fetchOnce(t, fetcher, label))

@@ -1,27 +1,12 @@
 // Package outbox buys each accepted label once and keeps its response. It is the core of the API and the worker. To order
 // labels from a running Waybill, use [waybill/client] instead.
 //
-// # Usage
+// [New] connects the packages below this one to a migrated database. Each field of an [Outbox] is one of those packages'
+// services, and its New methods return the River workers. Package accept is the API's side of a purchase, and package
+// purchase is the worker's side.
 //
-// [New] starts an [Outbox] on a migrated database. Its methods fall into these groups:
-//
-//   - Ordering: [Outbox.Accept] stores a [Submission] as an [Intent], [Outbox.Wait] waits for its result, and
-//     [Outbox.Cancel] withdraws it.
-//   - Buying: [Outbox.NewBuyer] returns the River worker that calls the carriers. The other New methods return the workers
-//     for voids, documents, searches, manifests, tracking and recoveries.
-//   - Labels: [Outbox.Document] returns the file to print, and [Outbox.Revise] changes or voids a label. The methods that
-//     read and list come from [query.Reader].
-//   - Operations: [Outbox.Settle] ends a manual review, [Outbox.Accounts] pauses accounts, and [Outbox.BeginRecovery]
-//     protects orders after a restore.
-//   - Maintenance: a worker calls [Outbox.RequeueOrphans] and [Outbox.SweepKeys] periodically.
-//
-// # Aliases
-//
-// Most types are aliases of types under outbox/internal. To see all fields and methods of one, look up its target:
-//
-//	go doc waybill/outbox/internal/accept.Submission
-//
-// docs/contributors/architecture.md follows one purchase through those packages.
+// The lease, the transactions and the dispatcher are under outbox/internal, so no code outside this folder can take a lease,
+// record a call or store its result. docs/contributors/architecture.md follows one purchase through the packages.
 package outbox
 
 import (
@@ -33,50 +18,35 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/riverqueue/river"
 	"go.uber.org/zap"
 
-	"waybill/document"
-	"waybill/internal/operations/lineage"
-	"waybill/internal/platform/connlimit"
-	"waybill/internal/platform/eventqueue"
-	"waybill/internal/platform/groupcommit"
-	"waybill/internal/platform/monitor"
-	"waybill/internal/platform/notify"
-	"waybill/internal/platform/position"
-	"waybill/outbox/internal/accept"
-	"waybill/outbox/internal/accountstate"
+	"waybill/internal/connlimit"
+	"waybill/internal/groupcommit"
+	"waybill/internal/monitor"
+	"waybill/internal/notify"
+	"waybill/outbox/accept"
+	"waybill/outbox/accountstate"
+	"waybill/outbox/fetch"
 	"waybill/outbox/internal/admission"
 	"waybill/outbox/internal/dispatch"
-	"waybill/outbox/internal/fetch"
 	"waybill/outbox/internal/intent"
-	"waybill/outbox/internal/jobs"
-	"waybill/outbox/internal/maintenance"
-	"waybill/outbox/internal/purchase"
-	"waybill/outbox/internal/query"
-	"waybill/outbox/internal/recovery"
-	"waybill/outbox/internal/settle"
 	"waybill/outbox/internal/txn"
 	"waybill/outbox/internal/waiters"
+	"waybill/outbox/jobs"
+	"waybill/outbox/machine"
+	"waybill/outbox/maintenance"
+	"waybill/outbox/manifest"
+	"waybill/outbox/purchase"
+	"waybill/outbox/query"
+	"waybill/outbox/recovery"
+	"waybill/outbox/revise"
+	"waybill/outbox/settle"
+	"waybill/outbox/tracking"
+	"waybill/storage/document"
+	"waybill/storage/lineage"
 )
-
-// Errors that a caller may act on. Everything else is internal.
-var (
-	// ErrOverloaded means that orders arrive faster than they commit. Nothing was stored, and the request may be repeated.
-	ErrOverloaded = accept.ErrOverloaded
-
-	// ErrUnavailable means that the database is unreachable, or that the outcome of a commit is unknown. A repeat
-	// with the same key returns the actual result.
-	ErrUnavailable = txn.ErrUnavailable
-
-	// ErrNotFound means that a row does not exist or belongs to another caller.
-	ErrNotFound = txn.ErrNotFound
-)
-
-// Passes reports whether a Postgres error is temporary, so that the request may be retried.
-func Passes(refused *pgconn.PgError) bool { return txn.Retryable(refused) }
 
 // Config configures an [Outbox]. Now, Logger and Metrics are required. Other zero values take the defaults.
 type Config struct {
@@ -94,7 +64,7 @@ type Config struct {
 	// commit's outcome is unknown; default 2 s.
 	Patience time.Duration
 
-	// Listen makes [Outbox.Wait] use Postgres notifications as well as polling. Leave it false behind a pooler in
+	// Listen makes [accept.Waiter] use Postgres notifications as well as polling. Leave it false behind a pooler in
 	// transaction mode.
 	Listen bool
 
@@ -107,7 +77,7 @@ type Config struct {
 	MaxBatch, Queue, Flushers int
 
 	// AcceptWait is how long a submission should wait for its commit. One that would wait longer is refused
-	// with ErrOverloaded. Default 200 ms.
+	// with [accept.ErrOverloaded]. Default 200 ms.
 	AcceptWait time.Duration
 
 	// MinBulkRate makes bulk purchases give way while an API is slow to accept orders, down to this many per second.
@@ -140,7 +110,7 @@ type Config struct {
 	// Objects stores documents outside Postgres; default none.
 	Objects document.ObjectStore
 
-	Policy  Policy
+	Policy  machine.Policy
 	Logger  *zap.Logger
 	Metrics *Metrics
 	Now     func() time.Time
@@ -166,25 +136,25 @@ type Outbox struct {
 	// Reader provides the methods that read and list intents and labels.
 	*query.Reader
 
-	db     *pgxpool.Pool
-	river  *river.Client[pgx.Tx]
-	cfg    Config
-	txn    txn.Runner
-	leases jobs.Leases
+	Orders      *accept.Service
+	Waiter      *accept.Waiter
+	Purchases   *purchase.Service
+	Documents   *fetch.Store
+	Revisions   revise.Service
+	Unused      tracking.Report
+	Settlements settle.Service
+	Accounts    accountstate.Store
+	Maintenance *maintenance.Service
 
-	accept      *accept.Service
-	waiter      *accept.Waiter
-	intents     *intent.Store
-	purchases   *purchase.Service
-	dispatcher  *dispatch.Dispatcher
-	documents   *fetch.Store
-	settlements settle.Service
-	lineage     *lineage.Monitor
-	planner     atomic.Pointer[recovery.Planner] // set by NewChecker
-
-	// These serve RequeueEvents, and the tasks that delete what has expired.
-	eventPositions  *position.Tracker[eventqueue.Lane]
-	expiryPositions maintenance.Positions
+	db         *pgxpool.Pool
+	river      *river.Client[pgx.Tx]
+	cfg        Config
+	txn        txn.Runner
+	leases     jobs.Leases
+	intents    *intent.Store
+	dispatcher *dispatch.Dispatcher
+	lineage    *lineage.Monitor
+	planner    atomic.Pointer[recovery.Planner] // set by NewChecker
 
 	// scans limits the connections of lists and manifests, which may take seconds. Changes never wait for them.
 	scans, changes *admission.ConnLimiter
@@ -215,30 +185,33 @@ func New(ctx context.Context, db *pgxpool.Pool, cfg Config) (*Outbox, error) {
 	o.txn.Notifier = &notify.Sender{
 		DB: db, Log: monitor.NewLog(cfg.Logger, "Postgres refuses notifications, so each order takes up to two seconds longer", "notifications can be sent again"),
 	}
-	o.eventPositions, o.expiryPositions = position.New(db, eventqueue.Queue, cfg.Now), maintenance.NewPositions(db, cfg.Now)
 	o.Reader = query.NewReader(db, o.scans)
+	o.Revisions = revise.NewService(o.txn, inserter, o.changes, o.Reader)
+	o.Unused = tracking.NewReport(o.txn, inserter, o.scans, o.changes)
+	o.Accounts = accountstate.Store{DB: db}
+	o.Maintenance = maintenance.New(jobs.Requeuer{Txn: o.txn, Client: inserter, Leases: o.leases}, cfg.Metrics.maintenance, cfg.Now)
 	store, _ := cfg.Objects.(lineage.Store)
 	o.lineage = &lineage.Monitor{InTx: o.txn.InPlainTx, Witness: o.txn.Witness, Store: store, Declared: cfg.SynchronousStorage}
-	o.accept = accept.New(ctx, accept.Config{
+	o.Orders = accept.New(ctx, accept.Config{
 		Txn: o.txn, River: inserter, Batch: o.batch("accept"), Target: cfg.AcceptWait, Metrics: cfg.Metrics.accept, Now: cfg.Now,
 	})
-	o.waiter = accept.NewWaiter(ctx, o.txn, o.batch("answer"), waiters.Config[Answer]{DB: db, Logger: cfg.Logger, Listen: cfg.Listen, Poll: cfg.Poll})
+	o.Waiter = accept.NewWaiter(ctx, o.txn, o.batch("answer"), waiters.Config[accept.Answer]{DB: db, Logger: cfg.Logger, Listen: cfg.Listen, Poll: cfg.Poll})
 	o.intents = intent.NewStore(ctx, intent.Config{
 		Txn: o.txn, River: inserter, Leases: o.leases, KeyTTL: cfg.KeyTTL, Guard: o.queueRequireLineage, Batch: o.batch, Logger: cfg.Logger, Now: cfg.Now,
 	})
-	o.settlements = settle.Service{Txn: o.txn, River: inserter, Conns: o.changes, Complete: o.intents.ConcludeSettlement}
-	faults := accountstate.Recorder{Store: o.Accounts(), PauseAfter: cfg.PauseAfterUnreadable}
+	o.Settlements = settle.NewService(o.txn, inserter, o.changes, o.intents.ConcludeSettlement)
+	faults := accountstate.Recorder{Store: o.Accounts, PauseAfter: cfg.PauseAfterUnreadable}
 	o.dispatcher = dispatch.New(ctx, dispatch.Config{
 		Txn: o.txn, River: inserter, Batch: o.serialBatch("account"), Faults: faults, Logger: cfg.Logger, Now: cfg.Now,
 		Refresh: cfg.AccountRefresh, Suspended: o.lineage.Lost, Manual: cfg.ManualDispatch, MinBulkRate: cfg.MinBulkRate, Down: cfg.Metrics.breakerOpen,
 	})
 	storing := o.batch("document")
 	storing.MaxWeight = intent.MaxDocumentBytes
-	o.documents = fetch.NewStore(ctx, fetch.Config{
+	o.Documents = fetch.NewStore(ctx, fetch.Config{
 		Txn: o.txn, Files: document.NewStore(db, cfg.Objects, cfg.Now), Batch: storing, Logger: cfg.Logger, Fallbacks: cfg.Metrics.documentFallbacks,
 	})
-	o.purchases = purchase.New(ctx, purchase.Config{
-		Txn: o.txn, Intents: o.intents, Dispatcher: o.dispatcher, Documents: o.documents, Faults: faults, Leases: o.leases, Policy: cfg.Policy,
+	o.Purchases = purchase.New(ctx, purchase.Config{
+		Txn: o.txn, Intents: o.intents, Dispatcher: o.dispatcher, Documents: o.Documents, Faults: faults, Leases: o.leases, Policy: cfg.Policy,
 		Lineage: o.lineage, Inert: o.Inert, Batch: o.serialBatch(routeStep), Logger: cfg.Logger, Metrics: cfg.Metrics.purchase, Now: cfg.Now,
 	})
 	cfg.Metrics.watch(o)
@@ -246,18 +219,23 @@ func New(ctx context.Context, db *pgxpool.Pool, cfg Config) (*Outbox, error) {
 	return o, nil
 }
 
+// Manifests returns the service for the manifests of the given accounts, which are normally a *catalog.Catalog.
+func (o *Outbox) Manifests(carriers manifest.Carriers) *manifest.Service {
+	return manifest.NewService(o.txn, o.river, o.scans, carriers)
+}
+
 // Close commits all queued work and stops. Requests that are waiting get their intent's current result.
 func (o *Outbox) Close(ctx context.Context) error {
 	defer o.stopWitnessing(ctx)
 	defer o.txn.Notifier.Wait()
-	o.waiter.Hub.Close()
+	o.Waiter.Hub.Close()
 	return errors.Join(
-		o.accept.Close(ctx),
-		o.purchases.Close(ctx),
+		o.Orders.Close(ctx),
+		o.Purchases.Close(ctx),
 		o.intents.Close(ctx),
 		o.dispatcher.Close(ctx),
-		o.documents.Close(ctx),
-		o.waiter.Close(ctx),
+		o.Documents.Close(ctx),
+		o.Waiter.Close(ctx),
 	)
 }
 

@@ -3,14 +3,15 @@ package outbox
 import (
 	"context"
 	"crypto/sha256"
+	"errors"
 	"flag"
 	"fmt"
 	"strconv"
 	"sync/atomic"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/testutil"
@@ -21,9 +22,15 @@ import (
 	"go.uber.org/zap/zaptest"
 
 	"waybill/carrier"
+	"waybill/outbox/accept"
 	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/intent"
-	"waybill/outbox/internal/purchase"
+	"waybill/outbox/jobs"
+	"waybill/outbox/machine"
+	"waybill/outbox/purchase"
+	"waybill/outbox/query"
+	"waybill/outbox/recovery"
+	"waybill/outbox/settle"
 	"waybill/test"
 	"waybill/test/testdb"
 )
@@ -42,7 +49,7 @@ type testBundle struct {
 	db      *pgxpool.Pool
 	box     *Outbox
 	carrier *fakeCarrier
-	buyer   *Buyer
+	buyer   *purchase.Worker
 }
 
 type option func(*Config)
@@ -62,7 +69,7 @@ func setupOn(t *testing.T, db *pgxpool.Pool, fake *fakeCarrier, options ...optio
 	t.Helper()
 	cfg := Config{
 		Lease:  time.Minute,
-		Policy: Policy{MinSpacing: time.Nanosecond},
+		Policy: machine.Policy{MinSpacing: time.Nanosecond},
 		// On a machine that does much else at once nothing is quick, and it is no matter here.
 		AcceptWait:     time.Minute,
 		AccountRefresh: time.Nanosecond,
@@ -78,22 +85,36 @@ func setupOn(t *testing.T, db *pgxpool.Pool, fake *fakeCarrier, options ...optio
 	box, err := New(ctx, db, cfg)
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, box.Close(ctx)) })
-	buyer, err := box.NewBuyer(map[string]Account{"sim": {Carrier: fake, Timeout: cfg.Lease / 3}})
+	buyer, err := box.Purchases.NewWorker(map[string]purchase.Account{"sim": {Carrier: fake, Timeout: cfg.Lease / 3}})
 	require.NoError(t, err)
 	return &testBundle{t: t, db: db, box: box, carrier: fake, buyer: buyer}
 }
+
+func settleWithoutKey(ctx context.Context, box *Outbox, s settle.Settlement) error {
+	_, err := box.Settlements.Settle(ctx, settle.Key{}, s, nil)
+	return err
+}
+
+// requeueOrphans runs both tasks that give unfinished work a live job, and returns how many jobs they restored.
+func requeueOrphans(ctx context.Context, box *Outbox) (int, error) {
+	revived, err := box.Maintenance.ReviveJobs(ctx)
+	replaced, replaceErr := box.Maintenance.ReplaceLostJobs(ctx)
+	return revived + replaced, errors.Join(err, replaceErr)
+}
+
+func recoveries(box *Outbox) recovery.Store { return recovery.Store{DB: box.db} }
 
 // orders makes order ids that are unique in a test's database and beyond.
 var orders atomic.Int64
 
 // submission is a valid request with a key and a parcel of its own.
-func submission() Submission {
+func submission() accept.Submission {
 	n := orders.Add(1)
-	s := Submission{
+	s := accept.Submission{
 		CallerID:  "fulfilment",
 		Key:       fmt.Sprintf("label:%d:1:v1", n),
 		RequestID: fmt.Sprintf("request-%d", n),
-		Parcel:    Parcel{OrderID: n, ParcelNo: 1, LabelVersion: 1},
+		Parcel:    query.Parcel{OrderID: n, ParcelNo: 1, LabelVersion: 1},
 		Carrier:   "sim",
 		Shipment: carrier.Shipment{
 			Service: "ground", WeightG: 1450, Format: carrier.PDF,
@@ -105,24 +126,24 @@ func submission() Submission {
 }
 
 // withBody gives a submission the fingerprint of another body.
-func withBody(s Submission, body string) Submission {
+func withBody(s accept.Submission, body string) accept.Submission {
 	s.Fingerprint = sha256.Sum256([]byte(body))
 	return s
 }
 
-func (b *testBundle) accept(s Submission) Answer {
+func (b *testBundle) accept(s accept.Submission) accept.Answer {
 	b.t.Helper()
-	a, err := b.box.Accept(b.t.Context(), s)
+	a, err := b.box.Orders.Accept(b.t.Context(), s)
 	require.NoError(b.t, err)
 	return a
 }
 
 // accepted accepts a new submission and returns its intent.
-func (b *testBundle) accepted() (Submission, uuid.UUID) {
+func (b *testBundle) accepted() (accept.Submission, uuid.UUID) {
 	b.t.Helper()
 	s := submission()
 	a := b.accept(s)
-	require.Equal(b.t, Accepted, a.Kind)
+	require.Equal(b.t, accept.Accepted, a.Kind)
 	return s, a.IntentID
 }
 
@@ -145,14 +166,14 @@ func (b *testBundle) work(id uuid.UUID) error {
 }
 
 // jobOf is the job that rings for an intent, as River hands it out; or one that is lost already.
-func jobOf(ctx context.Context, db *pgxpool.Pool, id uuid.UUID) *river.Job[BuyLabel] {
+func jobOf(ctx context.Context, db *pgxpool.Pool, id uuid.UUID) *river.Job[jobs.BuyLabel] {
 	row := &rivertype.JobRow{Attempt: 1}
 	// Without an answer there is none.
-	args := BuyLabel{IntentID: id, Carrier: "sim"}
+	args := jobs.BuyLabel{IntentID: id, Carrier: "sim"}
 	_ = db.QueryRow(ctx, `
 		SELECT id, coalesce(args -> 'resumed', '{}') FROM river_job WHERE args ->> 'intent_id' = $1 AND finalized_at IS NULL`, id.String()).
 		Scan(&row.ID, &args.Resumed)
-	return &river.Job[BuyLabel]{JobRow: row, Args: args}
+	return &river.Job[jobs.BuyLabel]{JobRow: row, Args: args}
 }
 
 // workUntilSettled runs attempts as River would, without its pauses.
@@ -179,8 +200,8 @@ func (b *testBundle) workEvery(id uuid.UUID, interval time.Duration, limit int) 
 
 // row is an intent as the tests look at it.
 type row struct {
-	State        State
-	SettledBy    Settler
+	State        machine.State
+	SettledBy    machine.Settler
 	Attempts     int
 	Calls        int
 	OpenCalls    int
@@ -264,7 +285,7 @@ func itoa(n int64) string { return strconv.FormatInt(n, 10) }
 
 // claim takes a lease as a job does, without sending anything.
 func (o *Outbox) claim(ctx context.Context, id uuid.UUID, account carrier.Carrier) (intent.Claim, error) {
-	c, err := o.intents.Claim(ctx, o.purchases.ClaimRequest(id, fullPass(account)))
+	c, err := o.intents.Claim(ctx, o.Purchases.ClaimRequest(id, fullPass(account)))
 	if err != nil {
 		return intent.Claim{}, err
 	}
@@ -281,10 +302,10 @@ func (b *testBundle) claim(id uuid.UUID) intent.Claim {
 
 // claimRequest asks for a lease at the bundle's carrier, with a new token.
 func (b *testBundle) claimRequest(id uuid.UUID) intent.ClaimRequest {
-	return b.box.purchases.ClaimRequest(id, fullPass(b.carrier))
+	return b.box.Purchases.ClaimRequest(id, fullPass(b.carrier))
 }
 
 // fullPass allows any step at an account.
 func fullPass(account carrier.Carrier) *purchase.Pass {
-	return &purchase.Pass{Account: Account{Carrier: account}, Permit: &dispatch.Permit{Purchase: true}}
+	return &purchase.Pass{Account: purchase.Account{Carrier: account}, Permit: &dispatch.Permit{Purchase: true}}
 }

@@ -8,13 +8,20 @@ import (
 	"sync"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/rivertype"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/accept"
+	"waybill/outbox/fetch"
+	"waybill/outbox/jobs"
+	"waybill/outbox/machine"
+	"waybill/outbox/purchase"
+	"waybill/outbox/query"
+	"waybill/outbox/settle"
 )
 
 // piecesCarrier sells multi-piece labels.
@@ -35,8 +42,8 @@ func setupPieces(t *testing.T, caps carrier.Capabilities) (*testBundle, *piecesC
 	return b, c
 }
 
-func (c *piecesCarrier) accounts() map[string]Account {
-	return map[string]Account{"sim": {Carrier: c, Timeout: 10 * time.Second}}
+func (c *piecesCarrier) accounts() map[string]purchase.Account {
+	return map[string]purchase.Account{"sim": {Carrier: c, Timeout: 10 * time.Second}}
 }
 
 func piecesOf(first string, n int) (pieces []carrier.LabelPiece) {
@@ -84,7 +91,7 @@ func (c *piecesCarrier) PieceDocuments(_ context.Context, r carrier.DocumentRequ
 }
 
 // ofParcels returns an order for count parcels of the same order as s, starting at first.
-func ofParcels(s Submission, first int32, count int, version int32) Submission {
+func ofParcels(s accept.Submission, first int32, count int, version int32) accept.Submission {
 	s.Parcel.ParcelNo, s.Parcel.LabelVersion, s.Shipment.Pieces = first, version, nil
 	if count > 1 {
 		s.Shipment = s.Shipment.WithPieces(slices.Repeat(carrier.Pieces{{WeightG: 500}}, count))
@@ -93,18 +100,18 @@ func ofParcels(s Submission, first int32, count int, version int32) Submission {
 	return withBody(s, s.Key)
 }
 
-func (b *testBundle) buyShipment(s Submission) Label {
+func (b *testBundle) buyShipment(s accept.Submission) query.Label {
 	b.t.Helper()
 	a := b.accept(s)
-	require.Equal(b.t, Accepted, a.Kind)
+	require.Equal(b.t, accept.Accepted, a.Kind)
 	b.workUntilSettled(a.IntentID)
 	return b.label(s.CallerID, b.intent(a.IntentID).LabelID)
 }
 
-func (b *testBundle) requirePrintable(l Label) {
+func (b *testBundle) requirePrintable(l query.Label) {
 	b.t.Helper()
 	for i, number := range l.Pieces.Numbers() {
-		d, err := b.box.PieceDocument(b.t.Context(), l.CallerID, l.ID, i+1)
+		d, _, err := b.box.Documents.Label(b.t.Context(), l.CallerID, l.ID, i+1)
 		require.NoError(b.t, err)
 		require.Equal(b.t, "%PDF "+number, string(d.Content))
 	}
@@ -112,7 +119,7 @@ func (b *testBundle) requirePrintable(l Label) {
 
 func (b *testBundle) fetchPieces(c *piecesCarrier, id uuid.UUID) {
 	b.t.Helper()
-	job := &river.Job[FetchDocument]{JobRow: &rivertype.JobRow{Attempt: 1}, Args: FetchDocument{LabelID: id, Carrier: "sim"}}
+	job := &river.Job[jobs.FetchDocument]{JobRow: &rivertype.JobRow{Attempt: 1}, Args: jobs.FetchDocument{LabelID: id, Carrier: "sim"}}
 	require.NoError(b.t, b.box.NewFetcher(c.accounts()).Work(b.t.Context(), job))
 }
 
@@ -125,9 +132,9 @@ func TestMultiPieceLabel(t *testing.T) {
 	require.EqualValues(t, 600, l.CostCents)
 	require.Equal(t, 1, b.carrier.charges())
 	b.requirePrintable(l)
-	_, err := b.box.PieceDocument(t.Context(), s.CallerID, l.ID, 4)
-	require.ErrorIs(t, err, ErrNoSuchPiece)
-	forms, err := b.box.Forms(t.Context(), s.CallerID, l.ID)
+	_, _, err := b.box.Documents.Label(t.Context(), s.CallerID, l.ID, 4)
+	require.ErrorIs(t, err, fetch.ErrNoSuchPiece)
+	forms, err := b.box.Documents.Forms(t.Context(), s.CallerID, l.ID)
 	require.NoError(t, err)
 	require.Empty(t, forms)
 
@@ -137,17 +144,17 @@ func TestMultiPieceLabel(t *testing.T) {
 	require.Equal(t, saved, b.accept(s).Body)
 
 	for _, number := range l.Pieces.Numbers() {
-		ids, _ := b.page(s.CallerID, LabelFilter{TrackingNo: number}, Page{Limit: 10})
+		ids, _ := b.page(s.CallerID, query.LabelFilter{TrackingNo: number}, query.Page{Limit: 10})
 		require.Equal(t, []uuid.UUID{l.ID}, ids)
-		ids, _ = b.page("another", LabelFilter{TrackingNo: number}, Page{Limit: 10})
+		ids, _ = b.page("another", query.LabelFilter{TrackingNo: number}, query.Page{Limit: 10})
 		require.Empty(t, ids)
 	}
 
-	_, err = b.box.EraseOrder(t.Context(), "", s.Parcel.Order(), "ops", "request")
+	_, err = b.box.Maintenance.EraseOrder(t.Context(), "", s.Parcel.Order(), "ops", "request")
 	require.NoError(t, err)
-	_, err = b.box.PieceDocument(t.Context(), s.CallerID, l.ID, 2)
-	require.ErrorIs(t, err, ErrDocumentExpired)
-	require.Equal(t, ParcelLabelled, b.accept(ofParcels(s, 5, 1, 1)).Kind)
+	_, _, err = b.box.Documents.Label(t.Context(), s.CallerID, l.ID, 2)
+	require.ErrorIs(t, err, fetch.ErrExpired)
+	require.Equal(t, accept.ParcelLabelled, b.accept(ofParcels(s, 5, 1, 1)).Kind)
 }
 
 func TestAPieceIsNotOrderedTwice(t *testing.T) {
@@ -176,7 +183,7 @@ func TestAPieceIsNotOrderedTwice(t *testing.T) {
 		"SplitOnceVoid":       {before: order{1, 3, 1}, next: order{2, 1, 2}, void: true},
 		"FewerOnceVoid":       {before: order{1, 3, 1}, next: order{1, 2, 2}, void: true},
 	} {
-		for _, s := range []Submission{submission(), submission()} {
+		for _, s := range []accept.Submission{submission(), submission()} {
 			if s.Parcel.OrderID%2 == 0 {
 				s.Parcel = s.Parcel.WithOrder("eu", "#"+s.Parcel.Order(), true)
 			}
@@ -188,16 +195,16 @@ func TestAPieceIsNotOrderedTwice(t *testing.T) {
 				b.exec(`UPDATE labels SET void_state = 'voided', voided_at = now() WHERE intent_id = $1`, before.IntentID)
 			}
 			next := ofParcels(s, tt.next.first, tt.next.count, tt.next.version)
-			require.NoError(t, b.box.MayOrder(t.Context(), s.CallerID, next.Parcel), name)
+			require.NoError(t, b.box.Orders.MayOrder(t.Context(), accept.Submission{CallerID: s.CallerID, Parcel: next.Parcel}), name)
 			got := b.accept(next)
 			if !tt.taken {
-				require.Equal(t, Accepted, got.Kind, name)
+				require.Equal(t, accept.Accepted, got.Kind, name)
 				continue
 			}
-			require.Equal(t, Answer{Kind: ParcelLabelled, IntentID: before.IntentID, OtherShipment: true}, got, name)
+			require.Equal(t, accept.Answer{Kind: accept.ParcelLabelled, IntentID: before.IntentID, OtherShipment: true}, got, name)
 			require.Zero(t, b.count(`SELECT count(*) FROM idempotency_keys WHERE idem_key = $1`, next.Key), name)
 			next.CallerID = "another"
-			require.Equal(t, Answer{Kind: ParcelLabelled}, b.accept(next), name)
+			require.Equal(t, accept.Answer{Kind: accept.ParcelLabelled}, b.accept(next), name)
 		}
 	}
 }
@@ -210,9 +217,9 @@ func TestOverlappingOrdersRaceThroughSeveralAPIs(t *testing.T) {
 	var racing sync.WaitGroup
 	for range orders {
 		s := submission()
-		for i, rival := range []Submission{ofParcels(s, 2, 3, 1), ofParcels(s, 4, 1, 1), ofParcels(s, 3, 2, 1)} {
+		for i, rival := range []accept.Submission{ofParcels(s, 2, 3, 1), ofParcels(s, 4, 1, 1), ofParcels(s, 3, 2, 1)} {
 			racing.Go(func() {
-				if _, err := apis[i].box.Accept(t.Context(), rival); err != nil {
+				if _, err := apis[i].box.Orders.Accept(t.Context(), rival); err != nil {
 					t.Error(err)
 				}
 			})
@@ -229,12 +236,12 @@ func TestTooFewPiecesIsAnUnknownOutcome(t *testing.T) {
 	for name, tt := range map[string]struct {
 		caps     carrier.Capabilities
 		inLookup int
-		want     State
+		want     machine.State
 	}{
-		"Blind":            {want: InDoubt},
-		"Keyed":            {caps: carrier.Capabilities{Key: &carrier.Key{}}, want: InDoubt},
-		"LookupShowsAll":   {caps: lookup, want: Purchased},
-		"LookupShowsFewer": {caps: lookup, inLookup: 2, want: InDoubt},
+		"Blind":            {want: machine.InDoubt},
+		"Keyed":            {caps: carrier.Capabilities{Key: &carrier.Key{}}, want: machine.InDoubt},
+		"LookupShowsAll":   {caps: lookup, want: machine.Purchased},
+		"LookupShowsFewer": {caps: lookup, inLookup: 2, want: machine.InDoubt},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -245,7 +252,7 @@ func TestTooFewPiecesIsAnUnknownOutcome(t *testing.T) {
 			require.Equal(t, tt.want, b.row(id).State)
 			require.Equal(t, 1, b.carrier.charges())
 			require.Positive(t, b.count(`SELECT count(*) FROM carrier_calls WHERE carrier_code = 'missing_pieces' AND tracking_no IS NOT NULL`))
-			if tt.want == Purchased {
+			if tt.want == machine.Purchased {
 				b.requirePrintable(b.label("fulfilment", b.intent(id).LabelID))
 			}
 		})
@@ -257,8 +264,8 @@ func TestLinkedPiecesAreFetched(t *testing.T) {
 	b, c := setupPieces(t, carrier.Capabilities{})
 	c.linked = true
 	l := b.buyShipment(ofParcels(submission(), 1, 3, 1))
-	_, err := b.box.PieceDocument(t.Context(), l.CallerID, l.ID, 2)
-	require.ErrorIs(t, err, ErrDocumentDue)
+	_, _, err := b.box.Documents.Label(t.Context(), l.CallerID, l.ID, 2)
+	require.ErrorIs(t, err, fetch.ErrDue)
 
 	b.fetchPieces(c, l.ID)
 	b.fetchPieces(c, l.ID)
@@ -273,17 +280,17 @@ func TestSettlingAShipmentNeedsEveryPiece(t *testing.T) {
 	id := b.accept(ofParcels(submission(), 1, 3, 1)).IntentID
 	b.workUntilSettled(id)
 	require.False(t, b.grantsLease(id, ""), "an outdated worker's attempt must not block a settlement")
-	settle := func(others string) error {
-		return b.box.Settle(t.Context(), Settlement{
-			IntentID: id, Verdict: VerdictBought, Account: "SIM-1", Actor: "ops", Why: "portal", OtherPieces: others,
+	settleWith := func(others string) error {
+		return settleWithoutKey(t.Context(), b.box, settle.Settlement{
+			IntentID: id, Verdict: settle.Bought, Account: "SIM-1", Actor: "ops", Why: "portal", OtherPieces: others,
 			Label: &carrier.Label{ID: "L", TrackingNo: "N", Cost: carrier.Money{Cents: 600, Currency: "USD"}},
 		})
 	}
 	for _, others := range []string{"", "N-A", "N-A N-A", "N N-A", "N-A N-AB N-ABC", "N-A L"} {
-		require.ErrorIs(t, settle(others), ErrPieces, others)
+		require.ErrorIs(t, settleWith(others), settle.ErrPieces, others)
 	}
-	require.ErrorIs(t, settle("N-A "+other.Pieces.Numbers()[1]), ErrLabelKnown)
-	require.NoError(t, settle("N-AB, N-A"))
+	require.ErrorIs(t, settleWith("N-A "+other.Pieces.Numbers()[1]), settle.ErrLabelKnown)
+	require.NoError(t, settleWith("N-AB, N-A"))
 
 	l := b.label("fulfilment", b.intent(id).LabelID)
 	require.Equal(t, []string{"N", "N-AB", "N-A"}, l.Pieces.Numbers())

@@ -82,7 +82,7 @@ func TestASweepReadsNoMoreThanItsBatch(t *testing.T) {
 	db, ear := overheard(t)
 	b := setupOn(t, db, newFakeCarrier(t, keyed))
 	b.exec(`VACUUM ANALYZE idempotency_keys`)
-	_, err := b.box.SweepKeys(t.Context())
+	_, err := b.box.Maintenance.SweepKeys(t.Context())
 	require.NoError(t, err)
 	sweeps := slices.DeleteFunc(ear.heard(), func(s statement) bool {
 		return !strings.Contains(s.sql, "DELETE FROM idempotency_keys")
@@ -97,7 +97,7 @@ func TestTheGaugeFinishesHoweverManyAreInDoubt(t *testing.T) {
 	t.Parallel()
 	db, ear := overheard(t)
 	b := setupOn(t, db, newFakeCarrier(t, blind))
-	require.NoError(t, b.box.Gauge(t.Context()))
+	require.NoError(t, b.box.Maintenance.Gauge(t.Context()))
 	counts := slices.DeleteFunc(ear.heard(), func(s statement) bool {
 		return !strings.Contains(s.sql, "doubtful")
 	})

@@ -3,11 +3,14 @@ package outbox
 import (
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/platform/position"
+	"waybill/internal/position"
+	"waybill/outbox/accept"
+	"waybill/outbox/accountstate"
+	"waybill/outbox/query"
 	"waybill/test/testdb"
 )
 
@@ -33,7 +36,7 @@ func (b *testBundle) advance() {
 }
 
 // orderedAgo backdates an order that has not been parked yet.
-func (b *testBundle) orderedAgo(age time.Duration, s Submission) uuid.UUID {
+func (b *testBundle) orderedAgo(age time.Duration, s accept.Submission) uuid.UUID {
 	b.t.Helper()
 	id := b.accept(s).IntentID
 	b.exec(`UPDATE label_intents SET created_at = now() - $2::interval WHERE intent_id = $1`, id, age)
@@ -44,10 +47,10 @@ func TestOrderOfServiceUnderASnapshot(t *testing.T) {
 	t.Parallel()
 	b, _ := setupLimited(t, byLookup)
 	b.dispatchUnderSnapshot()
-	low := b.parked(from("a", PriorityLow))
+	low := b.parked(from("a", query.PriorityLow))
 	a1, a2 := b.parked(from("a", "")), b.parked(from("a", ""))
 	b.advance()
-	b1, packer := b.parked(from("b", "")), b.parked(from("c", PriorityHigh))
+	b1, packer := b.parked(from("b", "")), b.parked(from("c", query.PriorityHigh))
 	s := submission()
 	s.CallerID = "a"
 	old := b.orderedAgo(10*time.Minute, s)
@@ -87,7 +90,7 @@ func TestSpendLimitIsExactUnderASnapshot(t *testing.T) {
 	b.dispatchUnderSnapshot()
 	b.attempted()
 	b.exec(`UPDATE purchase_stats SET hour = hour - interval '1 hour'`)
-	require.NoError(t, b.box.Accounts().SumSpend(t.Context()))
+	require.NoError(t, b.box.Accounts.SumSpend(t.Context()))
 	require.Equal(t, 600, b.count(`SELECT subtotal_cents FROM carrier_accounts`))
 	b.attempted()
 
@@ -101,10 +104,10 @@ func TestSpendLimitIsExactUnderASnapshot(t *testing.T) {
 	b.expireLease(sent)
 	b.exec(`UPDATE dispatch_permits SET expires_at = now()`)
 	b.dispatch()
-	b.requireSpend(AccountActive, 1200, 600)
+	b.requireSpend(accountstate.Active, 1200, 600)
 	b.advance()
 	require.NoError(t, b.work(waiting))
-	b.requireSpend(AccountSpendLimit, 1800, 600)
+	b.requireSpend(accountstate.SpendLimit, 1800, 600)
 }
 
 func TestSpendLimitIsExactAfterTheClockIsSetBack(t *testing.T) {
@@ -151,16 +154,16 @@ func TestLimitsCountTheCallsOfThePreviousReleaseUnderASnapshot(t *testing.T) {
 
 func TestOnlyARecentSubtotalOfTodayCounts(t *testing.T) {
 	t.Parallel()
-	for change, want := range map[string]AccountState{
-		`daily_limit_cents = 1000`:                         AccountSpendLimit,
-		`subtotal_from = subtotal_from - interval '1 day'`: AccountActive,
-		`subtotal_until = now() - interval '1 hour'`:       AccountActive,
-		`subtotal_until = now() + interval '1 hour'`:       AccountActive,
+	for change, want := range map[string]accountstate.State{
+		`daily_limit_cents = 1000`:                         accountstate.SpendLimit,
+		`subtotal_from = subtotal_from - interval '1 day'`: accountstate.Active,
+		`subtotal_until = now() - interval '1 hour'`:       accountstate.Active,
+		`subtotal_until = now() + interval '1 hour'`:       accountstate.Active,
 	} {
 		t.Run(change, func(t *testing.T) {
 			t.Parallel()
 			b := setupSpend(t, keyed, 1000)
-			require.NoError(t, b.box.Accounts().SumSpend(t.Context()))
+			require.NoError(t, b.box.Accounts.SumSpend(t.Context()))
 			b.exec(`UPDATE carrier_accounts SET subtotal_cents = 1000, ` + change)
 			b.requireSpend(want, 0, 0)
 		})

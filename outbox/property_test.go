@@ -8,13 +8,16 @@ import (
 	"slices"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
 	"waybill/carrier"
+	"waybill/outbox/accept"
+	"waybill/outbox/machine"
+	"waybill/outbox/settle"
 	"waybill/test/history"
 	"waybill/test/testdb"
 )
@@ -110,7 +113,7 @@ func (w *world) actions() map[string]func(*rapid.T) {
 			}).Draw(w.T, "time"))
 		}),
 		"sweep": w.with(func() {
-			_, err := w.box.SweepKeys(w.ctx)
+			_, err := w.box.Maintenance.SweepKeys(w.ctx)
 			require.NoError(w, err)
 		}),
 		"jobs are lost": w.with(w.loseJobs),
@@ -120,12 +123,12 @@ func (w *world) actions() map[string]func(*rapid.T) {
 			if w.mayStillBuy(id) {
 				w.Skip("nobody knows yet")
 			}
-			waits := w.rows()[id].settledBy == SettledByPerson
+			waits := w.rows()[id].settledBy == machine.SettledByPerson
 			err := w.settle(id, rapid.Bool().Draw(w.T, "try again"))
 			if waits {
 				require.NoError(w, err)
 			} else {
-				require.ErrorIs(w, err, ErrNotSettleable)
+				require.ErrorIs(w, err, settle.ErrNotSettleable)
 			}
 		}),
 	}
@@ -186,9 +189,9 @@ func (w *world) submitTwo() {
 // lookUp asks for a key as a request that fails validation does: nothing is stored.
 func (w *world) lookUp() {
 	s := w.submission()
-	a, err := w.box.Lookup(w.ctx, s.CallerID, s.Key, &s.Fingerprint)
+	a, err := w.box.Orders.Lookup(w.ctx, s)
 	require.NoError(w, err)
-	if a.Kind == NoSuchKey {
+	if a.Kind == accept.NoSuchKey {
 		_, ok := w.told.Step(history.Request{Op: history.Read, Caller: s.CallerID, Key: s.Key}, historicalAnswer(a))
 		require.True(w, ok, "L1: the key %s is gone", s.Key)
 		return
@@ -208,7 +211,7 @@ func (w *world) ring() {
 	// A lease that expires after this instant may be left for the next run.
 	var began time.Time
 	require.NoError(w, w.db.QueryRow(w.ctx, `SELECT clock_timestamp()`).Scan(&began))
-	_, err := w.box.RequeueOrphans(w.ctx)
+	_, err := requeueOrphans(w.ctx, w.box)
 	require.NoError(w, err)
 	var without int
 	require.NoError(w, w.db.QueryRow(w.ctx, `
@@ -229,8 +232,8 @@ func (w *world) ring() {
 type shown struct {
 	id           uuid.UUID
 	caller, key  string
-	state        State
-	settledBy    Settler
+	state        machine.State
+	settledBy    machine.Settler
 	openCalls    int
 	keyState     string // "" once purged
 	answer       string
@@ -314,8 +317,8 @@ func (w *world) checkEnd(r shown, i history.Intent) {
 func (w *world) checkMoney(r shown) {
 	charged, _ := w.carrier.ledger(w.reference(r.id))
 	require.LessOrEqual(w, len(charged), 1, "L2: %s is charged twice", w.reference(r.id))
-	require.Equal(w, r.state == Purchased, r.labels == 1, "L3: %s has %d labels", r.state, r.labels)
-	if r.state == Purchased {
+	require.Equal(w, r.state == machine.Purchased, r.labels == 1, "L3: %s has %d labels", r.state, r.labels)
+	if r.state == machine.Purchased {
 		require.Len(w, charged, 1, "L9: a label that was not charged")
 		require.Equal(w, charged[0].ID, r.carrierLabel, "L9")
 		require.Equal(w, charged[0].Cost.Cents, r.costCents, "L9")
@@ -351,7 +354,7 @@ func (w *world) endWell() {
 	require.Equal(w, ledger, labels, "L9")
 	w.repeatAll()
 	w.pass(25 * time.Hour)
-	_, err := w.box.SweepKeys(w.ctx)
+	_, err := w.box.Maintenance.SweepKeys(w.ctx)
 	require.NoError(w, err)
 	w.repeatAll()
 	w.check()
@@ -365,7 +368,7 @@ func (w *world) workOn(rows map[uuid.UUID]shown) bool {
 	for _, id := range slices.SortedFunc(maps.Keys(rows), func(a, b uuid.UUID) int { return bytes.Compare(a[:], b[:]) }) {
 		switch r := rows[id]; {
 		case r.state.Final():
-		case r.settledBy == SettledByPerson:
+		case r.settledBy == machine.SettledByPerson:
 			require.NoError(w, w.settle(id, true))
 			open = true
 		default:

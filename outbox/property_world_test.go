@@ -9,8 +9,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
@@ -18,10 +18,12 @@ import (
 	"pgregory.net/rapid"
 
 	"waybill/carrier"
+	"waybill/outbox/accept"
 	"waybill/outbox/internal/intent"
-	"waybill/outbox/internal/machine"
-	"waybill/outbox/internal/purchase"
-	"waybill/outbox/internal/query"
+	"waybill/outbox/machine"
+	"waybill/outbox/purchase"
+	"waybill/outbox/query"
+	"waybill/outbox/settle"
 	"waybill/test/history"
 )
 
@@ -38,7 +40,7 @@ type world struct {
 	caps    carrier.Capabilities
 	carrier *ledgerCarrier
 	box     *Outbox
-	buyer   *Buyer
+	buyer   *purchase.Worker
 
 	number  int64
 	callers []string
@@ -48,7 +50,7 @@ type world struct {
 
 	told     history.State
 	recorder *history.Recorder
-	orders   map[string]Submission // what was accepted, by intent
+	orders   map[string]accept.Submission // what was accepted, by intent
 	stalled  []*stalled
 	ends     map[string]string // final intents as the tables showed them first
 }
@@ -64,7 +66,7 @@ type stalled struct {
 func newWorld(t *rapid.T, ctx context.Context, db *pgxpool.Pool, caps carrier.Capabilities) *world {
 	w := &world{
 		T: t, ctx: ctx, db: db, caps: caps, number: worlds.Add(1),
-		orders: map[string]Submission{}, ends: map[string]string{},
+		orders: map[string]accept.Submission{}, ends: map[string]string{},
 	}
 	w.callers = []string{fmt.Sprintf("a%d", w.number), fmt.Sprintf("b%d", w.number)}
 	w.carrier = newLedgerCarrier(caps, w.now)
@@ -80,7 +82,7 @@ func (w *world) now() time.Time { return time.Now().Add(time.Duration(w.later.Lo
 func (w *world) start() {
 	box, err := New(w.ctx, w.db, Config{
 		Lease:    time.Minute,
-		Policy:   Policy{MaxCalls: 4, MaxDeferrals: 3, MaxFailedLookups: 5},
+		Policy:   machine.Policy{MaxCalls: 4, MaxDeferrals: 3, MaxFailedLookups: 5},
 		Queue:    16,
 		Flushers: 1,
 		Logger:   zap.NewNop(),
@@ -92,7 +94,7 @@ func (w *world) start() {
 	})
 	require.NoError(w, err)
 	w.box = box
-	w.buyer, err = box.NewBuyer(map[string]Account{"sim": {Carrier: w.carrier, Timeout: 20 * time.Second}})
+	w.buyer, err = box.Purchases.NewWorker(map[string]purchase.Account{"sim": {Carrier: w.carrier, Timeout: 20 * time.Second}})
 	require.NoError(w, err)
 }
 
@@ -132,7 +134,7 @@ func (w *world) pass(by time.Duration) {
 }
 
 // submission draws from so few callers, keys, parcels and bodies that they meet.
-func (w *world) submission() Submission {
+func (w *world) submission() accept.Submission {
 	return w.submissionOf(
 		rapid.SampledFrom(w.callers).Draw(w.T, "caller"),
 		rapid.IntRange(1, 3).Draw(w.T, "key"),
@@ -140,15 +142,15 @@ func (w *world) submission() Submission {
 		rapid.IntRange(1, 2).Draw(w.T, "body"))
 }
 
-func (w *world) submissionOf(caller string, key, parcel, body int) Submission {
+func (w *world) submissionOf(caller string, key, parcel, body int) accept.Submission {
 	s := submission()
 	s.CallerID, s.Key = caller, "k"+strconv.Itoa(key)
-	s.Parcel = Parcel{OrderID: 1_000_000 + w.number, ParcelNo: int32(parcel), LabelVersion: 1}
+	s.Parcel = query.Parcel{OrderID: 1_000_000 + w.number, ParcelNo: int32(parcel), LabelVersion: 1}
 	s.Shipment.WeightG = int64(1000*parcel + body)
 	return withBody(s, fmt.Sprintf("parcel %d, body %d", parcel, body))
 }
 
-func historicalRequest(s Submission) history.Request {
+func historicalRequest(s accept.Submission) history.Request {
 	return history.Request{
 		Op: history.Submit, Caller: s.CallerID, Key: s.Key,
 		Body: string(s.Fingerprint[:4]), Parcel: strconv.Itoa(int(s.Parcel.ParcelNo)),
@@ -156,34 +158,34 @@ func historicalRequest(s Submission) history.Request {
 }
 
 // historicalAnswer is an answer as the model knows it.
-func historicalAnswer(a Answer) history.Answer {
+func historicalAnswer(a accept.Answer) history.Answer {
 	told := history.Answer{}
-	if a.IntentID != uuid.Nil {
+	if a.IntentID != uuid.Nil() {
 		told.Intent = a.IntentID.String()
 	}
 	switch a.Kind {
-	case Accepted:
+	case accept.Accepted:
 		told.Kind = history.Accepted
-	case InProgress, Doubtful:
+	case accept.InProgress, accept.Doubtful:
 		told.Kind = history.Open
-	case Final:
+	case accept.Final:
 		told.Kind = history.Final
 		told.State = map[int]string{201: "purchased", 422: "rejected", 502: "failed"}[a.Status]
 		told.Bytes = fmt.Sprintf("%d %s", a.Status, a.Body)
-	case KeyReused:
+	case accept.KeyReused:
 		told.Kind = history.Reused
-	case ParcelLabelled:
+	case accept.ParcelLabelled:
 		told.Kind = history.Taken
-	case NoSuchKey:
+	case accept.NoSuchKey:
 		told.Kind = history.NotFound
 	}
 	return told
 }
 
 // submit sends a submission and returns its answer, on record. Only the caller says what it means.
-func (w *world) submit(client int, s Submission) history.Answer {
+func (w *world) submit(client int, s accept.Submission) history.Answer {
 	end := w.recorder.Begin(client, historicalRequest(s))
-	a, err := w.box.Accept(w.ctx, s)
+	a, err := w.box.Orders.Accept(w.ctx, s)
 	require.NoError(w, err)
 	told := historicalAnswer(a)
 	end(told)
@@ -191,7 +193,7 @@ func (w *world) submit(client int, s Submission) history.Answer {
 }
 
 // heed steps the model: the answer must be one that may be given now.
-func (w *world) heed(s Submission, a history.Answer) {
+func (w *world) heed(s accept.Submission, a history.Answer) {
 	next, ok := w.told.Step(historicalRequest(s), a)
 	if !ok {
 		w.Fatalf("L4, L6 or L7: %+v is told %+v, after %+v", historicalRequest(s), a, w.told.Intents())
@@ -230,10 +232,10 @@ func (w *world) stall(id uuid.UUID) {
 		slept = w.caps.Lookup.QuietPeriod() - time.Second
 	}
 	pass := fullPass(nil)
-	pass.Account = w.buyer.worker.Accounts["sim"]
+	pass.Account = w.buyer.Accounts["sim"]
 	w.stalled = append(w.stalled, &stalled{
 		sendable: began.Add(w.box.cfg.Lease + slept),
-		Attempt:  w.buyer.worker.NewAttempt(w.ctx, 0, &c, pass),
+		Attempt:  w.buyer.NewAttempt(w.ctx, 0, &c, pass),
 	})
 }
 
@@ -261,7 +263,7 @@ func (w *world) goOn(s *stalled, asleep bool) {
 	}
 	s.item = &intent.Result{
 		Lease: s.Lease, Order: s.Order, Conclusion: concl, Account: w.carrier.Account(),
-		PlannedAt: s.Before.Now, BoughtAt: s.Before.Now, LabelID: uuid.Must(uuid.NewV7()),
+		PlannedAt: s.Before.Now, BoughtAt: s.Before.Now, LabelID: uuid.NewV7(),
 	}
 }
 
@@ -269,7 +271,7 @@ func (w *world) goOn(s *stalled, asleep bool) {
 func (w *world) deliver(s *stalled) {
 	result, err := w.box.intents.TryComplete(w.ctx, *s.item)
 	require.NoError(w, err)
-	if result != intent.Fenced || s.item.Conclusion.State != Purchased {
+	if result != intent.Fenced || s.item.Conclusion.State != machine.Purchased {
 		w.drop(s)
 	}
 }
@@ -300,15 +302,15 @@ func (w *world) mayStillBuy(id uuid.UUID) bool {
 
 // settle is a person who asked the carrier: what was bought is bought, else it is tried again or not.
 func (w *world) settle(id uuid.UUID, tryAgain bool) error {
-	decision := Settlement{IntentID: id, Actor: "ops", Why: "the carrier was asked", Verdict: VerdictGiveUp}
+	decision := settle.Settlement{IntentID: id, Actor: "ops", Why: "the carrier was asked", Verdict: settle.GiveUp}
 	charged, _ := w.carrier.ledger(w.reference(id))
 	switch {
 	case len(charged) > 0:
-		decision.Verdict, decision.Account, decision.Label = VerdictBought, w.carrier.Account(), &charged[0]
+		decision.Verdict, decision.Account, decision.Label = settle.Bought, w.carrier.Account(), &charged[0]
 	case tryAgain:
-		decision.Verdict = VerdictTryAgain
+		decision.Verdict = settle.TryAgain
 	}
-	err := w.box.Settle(w.ctx, decision)
+	err := settleWithoutKey(w.ctx, w.box, decision)
 	if err == nil {
 		w.carrier.forgive(w.reference(id))
 	}

@@ -4,11 +4,14 @@ import (
 	"errors"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/machine"
+	"waybill/outbox/purchase"
+	"waybill/outbox/settle"
 )
 
 func (b *testBundle) reconsider() int {
@@ -36,15 +39,15 @@ func TestReviewEndsWhenTheAccountReturns(t *testing.T) {
 			id, settled := b.paidInDoubt(), b.paidInDoubt()
 			without := b.removeSim(newFakeCarrier(t, keyed))
 			require.NoError(t, errors.Join(without.work(id), without.work(settled)))
-			require.Equal(t, SettledByPerson, b.row(id).SettledBy)
+			require.Equal(t, machine.SettledByPerson, b.row(id).SettledBy)
 			require.Zero(t, without.reconsider())
-			require.NoError(t, b.box.Settle(t.Context(), Settlement{IntentID: settled, Verdict: VerdictGiveUp, Actor: "ops", Why: "voided"}))
+			require.NoError(t, settleWithoutKey(t.Context(), b.box, settle.Settlement{IntentID: settled, Verdict: settle.GiveUp, Actor: "ops", Why: "voided"}))
 
 			require.Equal(t, 1, b.reconsider())
 			require.Equal(t, 1, b.row(id).Jobs)
 			require.NoError(t, b.work(id))
-			require.Equal(t, Purchased, b.intent(id).State)
-			require.Equal(t, Failed, b.intent(settled).State, "a settlement is final")
+			require.Equal(t, machine.Purchased, b.intent(id).State)
+			require.Equal(t, machine.Failed, b.intent(settled).State, "a settlement is final")
 			require.Equal(t, 2, b.carrier.charges())
 		})
 	}
@@ -54,7 +57,7 @@ func TestReviewEndsWhenTheOptionsAreRolledBack(t *testing.T) {
 	t.Parallel()
 	b := setup(t, byLookup)
 	options := func(sum int32) {
-		b.use(map[string]Account{"sim": {Carrier: b.carrier, Timeout: time.Second, OptionsSum: sum}})
+		b.use(map[string]purchase.Account{"sim": {Carrier: b.carrier, Timeout: time.Second, OptionsSum: sum}})
 	}
 	options(1)
 	id := b.paidInDoubt()
@@ -71,7 +74,7 @@ func TestReviewEndsWhenTheOptionsAreRolledBack(t *testing.T) {
 	b.exec(`UPDATE carrier_calls SET recorded_at = recorded_at - interval '6 minutes'`)
 	require.Equal(t, 1, b.reconsider())
 	require.NoError(t, b.work(id))
-	require.Equal(t, Purchased, b.intent(id).State)
+	require.Equal(t, machine.Purchased, b.intent(id).State)
 }
 
 func TestAnEarlierReleasesReviewOfAnUnsoldOrderEnds(t *testing.T) {
@@ -83,7 +86,7 @@ func TestAnEarlierReleasesReviewOfAnUnsoldOrderEnds(t *testing.T) {
 	b.exec(`UPDATE label_intents SET unreadable = false`)
 	require.Equal(t, 1, b.reconsider())
 	b.workOn(id, 10)
-	require.Equal(t, Failed, b.intent(id).State)
+	require.Equal(t, machine.Failed, b.intent(id).State)
 	require.Equal(t, 1, b.carrier.callCount())
 }
 
@@ -111,7 +114,7 @@ func TestReviewEndsWhenALimitLifts(t *testing.T) {
 	raised := setupOn(t, b.db, b.carrier)
 	require.Equal(t, 1, raised.reconsider())
 	raised.workOn(id, 10)
-	require.Equal(t, Purchased, b.intent(id).State)
+	require.Equal(t, machine.Purchased, b.intent(id).State)
 }
 
 func TestReviewEndsWhenLookupsWorkAgain(t *testing.T) {
@@ -126,13 +129,13 @@ func TestReviewEndsWhenLookupsWorkAgain(t *testing.T) {
 	later()
 	require.Equal(t, 1, b.reconsider())
 	require.NoError(t, b.work(id))
-	require.Equal(t, SettledByPerson, b.row(id).SettledBy, "one failure is enough to return it")
+	require.Equal(t, machine.SettledByPerson, b.row(id).SettledBy, "one failure is enough to return it")
 
 	later()
 	b.carrier.findErr = nil
 	require.Equal(t, 1, b.reconsider())
 	require.NoError(t, b.work(id))
-	require.Equal(t, Purchased, b.intent(id).State)
+	require.Equal(t, machine.Purchased, b.intent(id).State)
 }
 
 func TestReviewStaysWhereOnlyAPersonCanDecide(t *testing.T) {
@@ -140,7 +143,7 @@ func TestReviewStaysWhereOnlyAPersonCanDecide(t *testing.T) {
 	b := setup(t, blind)
 	id := b.paidInDoubt()
 	require.Zero(t, b.reconsider())
-	require.Equal(t, SettledByPerson, b.row(id).SettledBy)
+	require.Equal(t, machine.SettledByPerson, b.row(id).SettledBy)
 
 	b.carrier.caps = byLookup
 	require.Equal(t, 1, b.reconsider(), "the account now has lookups")
@@ -156,14 +159,14 @@ func TestReviewEndsWhenTheAccountGainsASearch(t *testing.T) {
 	b := setupSearch(t, carrier.Search{Reprints: true})
 	search := b.carrier.caps.Search
 	b.carrier.caps.Search = nil
-	b.use(map[string]Account{"sim": {Carrier: b.carrier, Timeout: time.Second, OptionsSum: 1}})
+	b.use(map[string]purchase.Account{"sim": {Carrier: b.carrier, Timeout: time.Second, OptionsSum: 1}})
 	b.carrier.will(soldButLost())
 	require.NoError(t, b.work(b.id))
 	require.Zero(t, b.reconsider())
 
 	b.carrier.caps.Search = search // Turning a search on changes the account's options.
-	b.use(map[string]Account{"sim": {Carrier: b.carrier, Timeout: time.Second, OptionsSum: 3}})
+	b.use(map[string]purchase.Account{"sim": {Carrier: b.carrier, Timeout: time.Second, OptionsSum: 3}})
 	require.Equal(t, 1, b.reconsider())
 	require.NoError(t, b.work(b.id))
-	require.Equal(t, Purchased, b.step().State)
+	require.Equal(t, machine.Purchased, b.step().State)
 }

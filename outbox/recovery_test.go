@@ -3,11 +3,15 @@ package outbox
 import (
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/accept"
+	"waybill/outbox/machine"
+	"waybill/outbox/recovery"
+	"waybill/outbox/settle"
 	"waybill/test/testdb"
 )
 
@@ -48,7 +52,7 @@ func (b *testBundle) lose(id uuid.UUID) {
 
 func (b *testBundle) recover(since time.Time) {
 	b.t.Helper()
-	require.NoError(b.t, b.box.BeginRecovery(b.t.Context(), Recovery{LostSince: since, Actor: "ops", Why: "a test"}))
+	require.NoError(b.t, recoveries(b.box).Begin(b.t.Context(), recovery.Restore{LostSince: since, Actor: "ops", Why: "a test"}))
 }
 
 func (b *testBundle) clock() time.Time {
@@ -67,7 +71,7 @@ func TestRecovery(t *testing.T) {
 		b.forget(id)
 		b.recover(b.clock())
 		b.workUntilSettled(id)
-		require.Equal(t, Purchased, b.row(id).State)
+		require.Equal(t, machine.Purchased, b.row(id).State)
 		require.Equal(t, 2, b.carrier.callCount())
 		require.Equal(t, 1, b.carrier.charges())
 	})
@@ -80,7 +84,7 @@ func TestRecovery(t *testing.T) {
 		b.exec(`UPDATE label_intents SET created_at = created_at - interval '2 days'`)
 		b.recover(b.clock().Add(-24 * time.Hour))
 		b.workUntilSettled(id)
-		require.Equal(t, SettledByPerson, b.row(id).SettledBy)
+		require.Equal(t, machine.SettledByPerson, b.row(id).SettledBy)
 		require.Equal(t, 1, b.carrier.callCount())
 	})
 
@@ -91,7 +95,7 @@ func TestRecovery(t *testing.T) {
 		b.forget(id)
 		b.recover(b.clock())
 		b.workUntilSettled(id)
-		require.Equal(t, Purchased, b.row(id).State)
+		require.Equal(t, machine.Purchased, b.row(id).State)
 		require.Equal(t, 1, b.carrier.callCount())
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM labels WHERE learned_by = 'lookup'`))
 	})
@@ -108,7 +112,7 @@ func TestRecovery(t *testing.T) {
 				last_lookup_at = last_lookup_at - interval '1 day'`)
 			_ = b.work(id) // what it says of the pause is not the matter here
 		}
-		require.Equal(t, Purchased, b.row(id).State)
+		require.Equal(t, machine.Purchased, b.row(id).State)
 		require.Equal(t, 1, b.carrier.charges())
 		require.GreaterOrEqual(t, b.carrier.finds, 3)
 	})
@@ -120,7 +124,7 @@ func TestRecovery(t *testing.T) {
 		b.forget(id)
 		b.recover(b.clock())
 		b.workUntilSettled(id)
-		require.Equal(t, SettledByPerson, b.row(id).SettledBy)
+		require.Equal(t, machine.SettledByPerson, b.row(id).SettledBy)
 		require.Equal(t, 1, b.carrier.callCount())
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM carrier_calls WHERE reason = 'lost_with_restore'`))
 	})
@@ -133,11 +137,11 @@ func TestRecovery(t *testing.T) {
 		require.NoError(t, b.work(id)) // in doubt before the backup
 		b.recover(b.clock())
 		require.NoError(t, b.work(id)) // The recovery's own check comes first.
-		require.NoError(t, b.box.Settle(t.Context(), Settlement{
-			IntentID: id, Verdict: VerdictTryAgain, Actor: "ops", Why: "the carrier's list shows nothing",
+		require.NoError(t, settleWithoutKey(t.Context(), b.box, settle.Settlement{
+			IntentID: id, Verdict: settle.TryAgain, Actor: "ops", Why: "the carrier's list shows nothing",
 		}))
 		b.workUntilSettled(id)
-		require.Equal(t, Purchased, b.row(id).State)
+		require.Equal(t, machine.Purchased, b.row(id).State)
 		require.Equal(t, 1, b.carrier.charges())
 	})
 }
@@ -154,7 +158,7 @@ func TestRecoveryOfLostOrders(t *testing.T) {
 		b.lose(lost)
 		b.recover(since)
 		a := b.accept(s)
-		require.Equal(t, Accepted, a.Kind)
+		require.Equal(t, accept.Accepted, a.Kind)
 		require.NotEqual(t, lost, a.IntentID)
 		b.workUntilSettled(a.IntentID)
 		return b, a.IntentID
@@ -163,7 +167,7 @@ func TestRecoveryOfLostOrders(t *testing.T) {
 	t.Run("KeyedGetsTheSameLabel", func(t *testing.T) {
 		t.Parallel()
 		b, id := again(t, keyed)
-		require.Equal(t, Purchased, b.row(id).State)
+		require.Equal(t, machine.Purchased, b.row(id).State)
 		require.Equal(t, 1, b.carrier.charges())
 	})
 
@@ -171,7 +175,7 @@ func TestRecoveryOfLostOrders(t *testing.T) {
 		t.Run(name+"FindsTheLabel", func(t *testing.T) {
 			t.Parallel()
 			b, id := again(t, caps)
-			require.Equal(t, Purchased, b.row(id).State)
+			require.Equal(t, machine.Purchased, b.row(id).State)
 			require.Equal(t, 1, b.carrier.callCount())
 		})
 	}
@@ -188,18 +192,18 @@ func TestRecoveryOfLostOrders(t *testing.T) {
 		s.Key += ":again"
 		id := b.accept(s).IntentID
 		b.workUntilSettled(id)
-		require.Equal(t, Purchased, b.row(id).State)
+		require.Equal(t, machine.Purchased, b.row(id).State)
 		require.Equal(t, 1, b.carrier.callCount())
 	})
 
 	t.Run("BlindIsLeftToAPerson", func(t *testing.T) {
 		t.Parallel()
 		b, id := again(t, blind)
-		require.Equal(t, InDoubt, b.row(id).State)
-		require.Equal(t, SettledByPerson, b.row(id).SettledBy)
+		require.Equal(t, machine.InDoubt, b.row(id).State)
+		require.Equal(t, machine.SettledByPerson, b.row(id).SettledBy)
 
 		// The end of the recovery frees nothing that was ordered during it ...
-		waiting, err := b.box.EndRecovery(t.Context(), "ops", "a test")
+		waiting, err := recoveries(b.box).End(t.Context(), "ops", "a test")
 		require.NoError(t, err)
 		require.Equal(t, 1, waiting)
 		require.NoError(t, b.work(id))
@@ -207,7 +211,7 @@ func TestRecoveryOfLostOrders(t *testing.T) {
 
 		// ... and what is ordered after it is bought as ever.
 		next := b.attempted()
-		require.Equal(t, Purchased, b.row(next).State)
+		require.Equal(t, machine.Purchased, b.row(next).State)
 	})
 
 	// What was ordered during the recovery and reaches its turn only after its end is no less doubtful.
@@ -216,10 +220,10 @@ func TestRecoveryOfLostOrders(t *testing.T) {
 		b := setup(t, blind)
 		b.recover(b.clock())
 		_, id := b.accepted()
-		_, err := b.box.EndRecovery(t.Context(), "ops", "a test")
+		_, err := recoveries(b.box).End(t.Context(), "ops", "a test")
 		require.NoError(t, err)
 		require.NoError(t, b.work(id))
-		require.Equal(t, SettledByPerson, b.row(id).SettledBy)
+		require.Equal(t, machine.SettledByPerson, b.row(id).SettledBy)
 		require.Zero(t, b.carrier.callCount())
 	})
 }
@@ -235,8 +239,8 @@ func TestARestoreWhileRecovering(t *testing.T) {
 			_, id := b.accepted()
 			if caps.Lookup == nil {
 				b.workUntilSettled(id)
-				require.NoError(t, b.box.Settle(t.Context(), Settlement{
-					IntentID: id, Verdict: VerdictTryAgain, Actor: "ops", Why: "not in the carrier's list",
+				require.NoError(t, settleWithoutKey(t.Context(), b.box, settle.Settlement{
+					IntentID: id, Verdict: settle.TryAgain, Actor: "ops", Why: "not in the carrier's list",
 				}))
 			} else {
 				b.carrier.will(reply{answer: notBought})
@@ -260,7 +264,7 @@ func TestARestoreWhileRecovering(t *testing.T) {
 			b.recover(b.clock().Add(-time.Minute))
 			b.workUntilSettled(id)
 			require.Equal(t, 1, b.carrier.charges())
-			_, err := b.box.EndRecovery(t.Context(), "ops", "a test")
+			_, err := recoveries(b.box).End(t.Context(), "ops", "a test")
 			require.NoError(t, err)
 			require.Zero(t, b.count(`SELECT count(*) FROM recoveries WHERE ended_at IS NULL`))
 		})
@@ -281,24 +285,24 @@ func TestASecondRestoreForgetsNoFirst(t *testing.T) {
 	id = b.accept(s).IntentID
 	b.workUntilSettled(id)
 	require.Equal(t, 1, b.carrier.callCount())
-	require.Equal(t, SettledByPerson, b.row(id).SettledBy)
-	_, err := b.box.EndRecovery(t.Context(), "ops", "a test")
+	require.Equal(t, machine.SettledByPerson, b.row(id).SettledBy)
+	_, err := recoveries(b.box).End(t.Context(), "ops", "a test")
 	require.NoError(t, err)
-	_, err = b.box.EndRecovery(t.Context(), "ops", "a test")
-	require.ErrorIs(t, err, ErrNoRecovery)
+	_, err = recoveries(b.box).End(t.Context(), "ops", "a test")
+	require.ErrorIs(t, err, recovery.ErrNone)
 	require.Zero(t, b.count(`SELECT count(*) FROM recoveries WHERE ended_at > clock_timestamp()`), "both have ended")
 }
 
 func TestRecoveryIsOneAtATime(t *testing.T) {
 	t.Parallel()
 	b := setup(t, blind)
-	_, err := b.box.EndRecovery(t.Context(), "ops", "a test")
-	require.ErrorIs(t, err, ErrNoRecovery)
-	require.ErrorContains(t, b.box.BeginRecovery(t.Context(), Recovery{Actor: "ops", Why: "a test"}), "since when")
+	_, err := recoveries(b.box).End(t.Context(), "ops", "a test")
+	require.ErrorIs(t, err, recovery.ErrNone)
+	require.ErrorContains(t, recoveries(b.box).Begin(t.Context(), recovery.Restore{Actor: "ops", Why: "a test"}), "since when")
 	since := b.clock()
 	b.recover(since)
-	require.ErrorIs(t, b.box.BeginRecovery(t.Context(), Recovery{LostSince: since, Actor: "ops", Why: "again"}), ErrRecovering)
-	require.ErrorContains(t, b.box.BeginRecovery(t.Context(), Recovery{
+	require.ErrorIs(t, recoveries(b.box).Begin(t.Context(), recovery.Restore{LostSince: since, Actor: "ops", Why: "again"}), recovery.ErrOpen)
+	require.ErrorContains(t, recoveries(b.box).Begin(t.Context(), recovery.Restore{
 		LostSince: b.clock().Add(time.Hour), Actor: "ops", Why: "the future",
 	}), "recoveries_lost")
 }
@@ -311,13 +315,13 @@ func TestWhatARecoveryLeavesCanBeSettled(t *testing.T) {
 	_, id := b.accepted()
 	b.recover(b.clock())
 	b.workUntilSettled(id)
-	require.Equal(t, SettledByPerson, b.row(id).SettledBy)
+	require.Equal(t, machine.SettledByPerson, b.row(id).SettledBy)
 	require.Positive(t, b.row(id).Attempts)
-	require.NoError(t, b.box.Settle(t.Context(), Settlement{
-		IntentID: id, Verdict: VerdictTryAgain, Attempts: b.row(id).Attempts, Actor: "jane", Why: "ticket 7: nothing",
+	require.NoError(t, settleWithoutKey(t.Context(), b.box, settle.Settlement{
+		IntentID: id, Verdict: settle.TryAgain, Attempts: b.row(id).Attempts, Actor: "jane", Why: "ticket 7: nothing",
 	}))
 	require.NoError(t, b.work(id))
-	require.Equal(t, Purchased, b.row(id).State)
+	require.Equal(t, machine.Purchased, b.row(id).State)
 }
 
 // TestAWordFromBeforeTheRestoreIsRefused: the settlement was lost, and so was the purchase that it led to. Sent again,
@@ -326,16 +330,16 @@ func TestAWordFromBeforeTheRestoreIsRefused(t *testing.T) {
 	t.Parallel()
 	b := setup(t, blind)
 	id := b.left(submission()) // in doubt, and in the backup
-	word := Settlement{
-		IntentID: id, Verdict: VerdictTryAgain, Attempts: b.row(id).Attempts, Actor: "jane", Why: "ticket 7: nothing",
+	word := settle.Settlement{
+		IntentID: id, Verdict: settle.TryAgain, Attempts: b.row(id).Attempts, Actor: "jane", Why: "ticket 7: nothing",
 	}
-	require.NoError(t, b.box.Settle(t.Context(), word))
+	require.NoError(t, settleWithoutKey(t.Context(), b.box, word))
 	b.carrier.will(reply{charge: true, answer: unknown})
 	require.NoError(t, b.work(id))
 	b.exec(`UPDATE label_intents SET attempts = 1, calls = 1, open_calls = 1`) // the restore
 	b.exec(`DELETE FROM carrier_calls WHERE kind = 'settle'`)
 	b.recover(b.clock())
-	require.ErrorIs(t, b.box.Settle(t.Context(), word), ErrNotSettleable)
+	require.ErrorIs(t, settleWithoutKey(t.Context(), b.box, word), settle.ErrNotSettleable)
 	require.NoError(t, b.work(id))
 	require.Equal(t, 1, b.carrier.charges())
 }

@@ -5,27 +5,28 @@ import (
 	"fmt"
 	"slices"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"go.uber.org/zap"
 
 	"waybill/carrier"
-	"waybill/internal/operations/lineage"
-	"waybill/outbox/internal/accept"
+	"waybill/outbox/accept"
 	"waybill/outbox/internal/intent"
-	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/txn"
 	"waybill/outbox/internal/waiters"
+	"waybill/outbox/jobs"
+	"waybill/outbox/query"
+	"waybill/storage/lineage"
 )
 
 // Rehearse tests whether an Outbox could work on db. It runs the real statements of the named steps on a made-up
 // order, in one transaction that it rolls back. It calls no carrier, locks no real order, and also works while
 // purchases are held. The steps are:
 //
-//   - "accept" stores the order, as [Outbox.Accept] does.
-//   - "buy" claims the order and stores its label, as a [Buyer] does. Without "accept" there is no order to change,
+//   - "accept" stores the order, as [accept.Service.Accept] does.
+//   - "buy" claims the order and stores its label, as a [purchase.Worker] does. Without "accept" there is no order to change,
 //     so Postgres checks the statements and their privileges, but runs no row trigger.
 //   - "listen" opens the connection that [Config.Listen] enables.
 func Rehearse(ctx context.Context, db *pgxpool.Pool, now func() time.Time, steps ...string) error {
@@ -52,7 +53,7 @@ func rehearsePurchase(ctx context.Context, db *pgxpool.Pool, now func() time.Tim
 		return fmt.Errorf("making the job inserter: %w", err)
 	}
 	// The caller, key, order and account all get a random name, so no other transaction needs the same rows.
-	name := "rehearsal-" + uuid.NewString()
+	name := "rehearsal-" + uuid.New().String()
 	runner, defaults := txn.Runner{DB: db}, Config{}.withDefaults()
 	return runner.Rehearse(ctx, func(ctx context.Context, tx pgx.Tx) error {
 		var id uuid.UUID
@@ -76,10 +77,10 @@ func rehearsePurchase(ctx context.Context, db *pgxpool.Pool, now func() time.Tim
 func rehearseGuard(batch *pgx.Batch) { batch.Queue(lineage.ServerStartSQL) }
 
 // madeUpOrder has metadata and a time of first sending, because each is stored by a statement of its own.
-func madeUpOrder(name string, now time.Time) Submission {
-	return Submission{
+func madeUpOrder(name string, now time.Time) accept.Submission {
+	return accept.Submission{
 		CallerID: name, Key: name, RequestID: name, Carrier: name,
-		Parcel:   Parcel{ParcelNo: 1, LabelVersion: 1}.WithOrder("", name, true),
+		Parcel:   query.Parcel{ParcelNo: 1, LabelVersion: 1}.WithOrder("", name, true),
 		Shipment: carrier.Shipment{Service: "ground", WeightG: 1, Format: carrier.PDF},
 		Metadata: `{"rehearsal":"true"}`,
 		// A time in the future would be recorded as a conflict, and the two clocks may differ.

@@ -9,6 +9,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/outbox/internal/waiters"
+	"waybill/outbox/machine"
+	"waybill/outbox/recovery"
 	"waybill/test/testdb"
 )
 
@@ -87,7 +89,7 @@ func TestRehearseBlocksNoPurchase(t *testing.T) {
 	}, time.Minute, 5*time.Millisecond)
 
 	id := b.attempted()
-	require.Equal(t, Purchased, b.row(id).State)
+	require.Equal(t, machine.Purchased, b.row(id).State)
 
 	require.NoError(t, gate.Rollback(t.Context()))
 	require.NoError(t, <-done, "the purchase must not have waited for the rehearsal to time out")
@@ -102,7 +104,7 @@ func TestRehearseWhilePurchasesAreHeld(t *testing.T) {
 	require.True(t, b.box.Inert())
 	b.requireRehearsals()
 
-	err := b.box.BeginRecovery(t.Context(), Recovery{LostSince: time.Now().Add(-2 * time.Hour), Actor: "ops", Why: "restore"})
+	err := recoveries(b.box).Begin(t.Context(), recovery.Restore{LostSince: time.Now().Add(-2 * time.Hour), Actor: "ops", Why: "restore"})
 	require.NoError(t, err)
 	b.requireRehearsals()
 }

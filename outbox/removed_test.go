@@ -4,13 +4,18 @@ import (
 	"context"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 
+	"waybill/outbox/accept"
+	"waybill/outbox/accountstate"
 	"waybill/outbox/internal/dispatch"
-	"waybill/outbox/internal/purchase"
+	"waybill/outbox/machine"
+	"waybill/outbox/purchase"
+	"waybill/outbox/query"
+	"waybill/outbox/settle"
 )
 
 // runWorker records a live worker that has the account.
@@ -24,29 +29,29 @@ func (b *testBundle) runWorker(account string) {
 // withoutSim returns another worker on the database, which has only the account "spare".
 func (b *testBundle) withoutSim(spare *fakeCarrier) *testBundle {
 	b.t.Helper()
-	require.NoError(b.t, b.box.Accounts().Register(b.t.Context(), "sim", 0))
+	require.NoError(b.t, b.box.Accounts.Register(b.t.Context(), "sim", 0))
 	cfg, ctx := b.box.cfg, context.WithoutCancel(b.t.Context())
 	cfg.Metrics = NewMetrics(prometheus.NewRegistry())
 	box, err := New(ctx, b.db, cfg)
 	require.NoError(b.t, err)
 	b.t.Cleanup(func() { require.NoError(b.t, box.Close(ctx)) })
 	other := &testBundle{t: b.t, db: b.db, box: box, carrier: spare}
-	other.use(map[string]Account{"spare": {Carrier: quoting{spare, "spare", 600}, Timeout: time.Second}})
+	other.use(map[string]purchase.Account{"spare": {Carrier: quoting{spare, "spare", 600}, Timeout: time.Second}})
 	return other
 }
 
 // awaitRemoval checks the accounts twice, a minute apart, and returns the removed ones.
-func (b *testBundle) awaitRemoval() []RemovedAccount {
+func (b *testBundle) awaitRemoval() []accountstate.Removed {
 	b.t.Helper()
-	b.must(b.box.CheckAccounts(b.t.Context()))
+	b.must(b.box.Purchases.CheckAccounts(b.t.Context()))
 	b.exec(`UPDATE unserved_accounts SET since = since - interval '1 minute', checked_at = now() + interval '1 minute'`)
-	b.must(b.box.CheckAccounts(b.t.Context()))
+	b.must(b.box.Purchases.CheckAccounts(b.t.Context()))
 	return b.removed()
 }
 
-func (b *testBundle) removed() []RemovedAccount {
+func (b *testBundle) removed() []accountstate.Removed {
 	b.t.Helper()
-	removed, err := b.box.Accounts().Removed(b.t.Context())
+	removed, err := b.box.Accounts.Removed(b.t.Context())
 	require.NoError(b.t, err)
 	return removed
 }
@@ -83,10 +88,10 @@ func TestAccountIsNotRemoved(t *testing.T) {
 		t.Parallel()
 		b := setup(t, keyed).withoutSim(newFakeCarrier(t, keyed))
 		b.runWorker("spare")
-		b.must(b.box.CheckAccounts(t.Context()))
+		b.must(b.box.Purchases.CheckAccounts(t.Context()))
 		require.Empty(t, b.removed())
 		b.exec(`UPDATE unserved_accounts SET since = now() - interval '1 hour', checked_at = now() - interval '1 hour'`)
-		b.must(b.box.CheckAccounts(t.Context()))
+		b.must(b.box.Purchases.CheckAccounts(t.Context()))
 		require.Empty(t, b.removed())
 	})
 }
@@ -118,7 +123,7 @@ func TestRemovedAccountFailsOver(t *testing.T) {
 				require.Equal(t, []uuid.UUID{id}, b.released())
 			}
 			b.workOn(id, 5)
-			require.Equal(t, Purchased, b.row(id).State)
+			require.Equal(t, machine.Purchased, b.row(id).State)
 			require.Equal(t, []int{0, 1}, []int{first.carrier.callCount(), spare.callCount()})
 			require.Equal(t, 1, b.count(`SELECT count(*) FROM carrier_calls WHERE (outcome, reason, choice_carrier) = ('skipped', 'not_configured', 'sim')`))
 		})
@@ -127,33 +132,33 @@ func TestRemovedAccountFailsOver(t *testing.T) {
 
 func TestOpenCallAtARemovedAccountNeedsReview(t *testing.T) {
 	t.Parallel()
-	for _, verdict := range []Verdict{VerdictBought, VerdictGiveUp, VerdictTryAgain} {
+	for _, verdict := range []settle.Verdict{settle.Bought, settle.GiveUp, settle.TryAgain} {
 		t.Run(string(verdict), func(t *testing.T) {
 			t.Parallel()
 			first, spare, s := setupFailover(t, byLookup)
 			id := first.accept(s).IntentID
-			first.carrier.will(reply{charge: verdict == VerdictBought, answer: unknown})
+			first.carrier.will(reply{charge: verdict == settle.Bought, answer: unknown})
 			requireSnooze(t, first.work(id))
 			b := first.removeSim(spare)
 			require.NoError(t, b.work(id))
 			got := b.row(id)
-			require.Equal(t, []any{InDoubt, SettledByPerson, 1, 0}, []any{got.State, got.SettledBy, got.OpenCalls, got.Jobs})
+			require.Equal(t, []any{machine.InDoubt, machine.SettledByPerson, 1, 0}, []any{got.State, got.SettledBy, got.OpenCalls, got.Jobs})
 			require.Equal(t, 1, b.count(`SELECT count(*) FROM carrier_calls WHERE reason = 'account_removed'`))
 			require.Equal(t, "1 order in doubt", b.removed()[0].Work())
 			require.Zero(t, spare.callCount(), "an open call never moves")
 
 			settlement := charged(id, "SIM-1")
-			if settlement.Verdict = verdict; verdict != VerdictBought {
+			if settlement.Verdict = verdict; verdict != settle.Bought {
 				settlement.Label, settlement.Account = nil, ""
 			}
-			require.NoError(t, b.box.Settle(t.Context(), settlement))
-			if verdict == VerdictTryAgain {
+			require.NoError(t, settleWithoutKey(t.Context(), b.box, settlement))
+			if verdict == settle.TryAgain {
 				require.NoError(t, b.work(id))
 				require.Equal(t, 1, spare.charges())
 			}
 			s.Parcel.LabelVersion++
-			require.NoError(t, b.box.MayOrder(t.Context(), s.CallerID, s.Parcel))
-			require.Equal(t, 1, b.must(b.box.EraseOrder(t.Context(), "", itoa(s.Parcel.OrderID), "ops", "test")))
+			require.NoError(t, b.box.Orders.MayOrder(t.Context(), accept.Submission{CallerID: s.CallerID, Parcel: s.Parcel}))
+			require.Equal(t, 1, b.must(b.box.Maintenance.EraseOrder(t.Context(), "", itoa(s.Parcel.OrderID), "ops", "test")))
 		})
 	}
 }
@@ -166,7 +171,7 @@ func TestCallInFlightAtARemovedAccountIsLeftAlone(t *testing.T) {
 	b := first.removeSim(spare)
 	requireSnooze(t, b.work(id))
 	require.True(t, b.row(id).Leased)
-	require.Equal(t, Pending, b.row(id).State)
+	require.Equal(t, machine.Pending, b.row(id).State)
 }
 
 func TestOrderWaitsForARemovedAccount(t *testing.T) {
@@ -174,24 +179,24 @@ func TestOrderWaitsForARemovedAccount(t *testing.T) {
 	first := setup(t, keyed)
 	b := first.removeSim(newFakeCarrier(t, keyed))
 	waiting, cancelled := b.parked(), b.parked()
-	expiring := b.parked(func(s *Submission) { s.BuyBy = time.Now().Add(time.Hour) })
-	require.Equal(t, Waiting{Reason: "account_removed", Carrier: "sim"}, b.waiting(waiting))
+	expiring := b.parked(func(s *accept.Submission) { s.BuyBy = time.Now().Add(time.Hour) })
+	require.Equal(t, query.Waiting{Reason: "account_removed", Carrier: "sim"}, b.waiting(waiting))
 	require.Empty(t, b.released())
-	require.NoError(t, b.box.Gauge(t.Context()))
-	require.InDelta(t, 3, value(b.box.cfg.Metrics.gauges.Removed.WithLabelValues("sim", "order")), 0)
+	require.NoError(t, b.box.Maintenance.Gauge(t.Context()))
+	require.InDelta(t, 3, value(b.box.cfg.Metrics.maintenance.Removed.WithLabelValues("sim", "order")), 0)
 
-	require.Equal(t, EndCancelled, b.cancel(cancelled).End)
+	require.Equal(t, machine.EndCancelled, b.cancel(cancelled).End)
 	require.Equal(t, 1, b.count(`SELECT count(*) FROM dispatch_tickets AS t JOIN label_intents AS i ON i.buy_by = t.wake_at`))
 	b.exec(`UPDATE label_intents SET buy_by = now() WHERE intent_id = $1`, expiring)
 	b.exec(`UPDATE dispatch_tickets SET wake_at = now() WHERE work_id = $1`, expiring)
 	require.NoError(t, b.work(expiring))
-	require.Equal(t, EndExpired, b.intent(expiring).End)
+	require.Equal(t, machine.EndExpired, b.intent(expiring).End)
 	require.Equal(t, "1 waiting order", b.removed()[0].Work())
 
 	first.runWorker("sim")
 	require.Empty(t, b.removed())
-	require.NoError(t, b.box.Gauge(t.Context()))
-	require.False(t, b.box.cfg.Metrics.gauges.Removed.DeleteLabelValues("sim", "order"), "the series has ended")
+	require.NoError(t, b.box.Maintenance.Gauge(t.Context()))
+	require.False(t, b.box.cfg.Metrics.maintenance.Removed.DeleteLabelValues("sim", "order"), "the series has ended")
 	require.Equal(t, []uuid.UUID{waiting}, first.released())
 	require.NoError(t, first.work(waiting))
 	require.Equal(t, 1, first.carrier.charges())

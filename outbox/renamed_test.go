@@ -5,7 +5,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/operations/accountid"
+	"waybill/storage/accountid"
 )
 
 // rename registers the account whose id is "sim" under a name.
@@ -44,7 +44,7 @@ func TestSettlementMayUseAnyNameOfTheAccount(t *testing.T) {
 		b.rename("third")
 		s := charged(id, "SIM-1")
 		s.Carrier = name
-		require.NoError(t, b.box.Settle(t.Context(), s))
+		require.NoError(t, settleWithoutKey(t.Context(), b.box, s))
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM labels WHERE (carrier, carrier_name) = ('sim', 'third')`))
 	}
 }

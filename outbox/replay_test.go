@@ -4,19 +4,24 @@ import (
 	"context"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/accept"
 	"waybill/outbox/internal/intent"
 	"waybill/outbox/internal/waiters"
+	"waybill/outbox/machine"
+	"waybill/outbox/problem"
+	"waybill/outbox/query"
+	"waybill/outbox/settle"
 )
 
 func (b *testBundle) purge() {
 	b.t.Helper()
 	b.exec(`UPDATE idempotency_keys SET expires_at = now() - interval '1 second' WHERE state = 'completed'`)
-	_, err := b.box.SweepKeys(b.t.Context())
+	_, err := b.box.Maintenance.SweepKeys(b.t.Context())
 	require.NoError(b.t, err)
 }
 
@@ -42,7 +47,7 @@ func TestLateRepeat(t *testing.T) {
 			require.True(t, late.Late)
 			late.Late = false
 			require.Equal(t, before, late)
-			require.Equal(t, Answer{Kind: KeyReused, IntentID: id}, b.accept(withBody(s, "another")))
+			require.Equal(t, accept.Answer{Kind: accept.KeyReused, IntentID: id}, b.accept(withBody(s, "another")))
 			require.Equal(t, 1, b.carrier.callCount())
 			require.Zero(t, b.count(`SELECT count(*) FROM idempotency_keys`))
 			require.InDelta(t, 2, value(b.box.cfg.Metrics.accept.LateRepeats), 0, "the replay and the other body")
@@ -59,22 +64,22 @@ func TestLateRepeat(t *testing.T) {
 func TestSavedAnswersKeepTheirWords(t *testing.T) {
 	t.Parallel()
 	intentID, label := uuid.UUID{1}, uuid.UUID{2}
-	for state, want := range map[State]string{
-		Purchased: `{"label_id":"02000000-0000-0000-0000-000000000000","intent_id":"01000000-0000-0000-0000-000000000000",` +
+	for state, want := range map[machine.State]string{
+		machine.Purchased: `{"label_id":"02000000-0000-0000-0000-000000000000","intent_id":"01000000-0000-0000-0000-000000000000",` +
 			`"state":"purchased","order_id":1001,"parcel_no":1,"label_version":2,"carrier":"sim","account":"SIM-1","service":"ground",` +
 			`"tracking_no":"T1","cost_cents":840,"currency":"USD","label_format":"pdf",` +
 			`"document":"/v1/labels/02000000-0000-0000-0000-000000000000/document","bought_at":"2026-04-01T10:00:00.123456Z"}`,
-		Rejected: `{"type":"urn:waybill:problem:carrier_rejected","code":"carrier_rejected","title":"The carrier refused the shipment",` +
+		machine.Rejected: `{"type":"urn:waybill:problem:carrier_rejected","code":"carrier_rejected","title":"The carrier refused the shipment",` +
 			`"status":422,"detail":"The carrier refused the shipment for good; nothing was bought. Correct it and order it as a new ` +
 			`label_version with a new key.","instance":"req-1","intent_id":"01000000-0000-0000-0000-000000000000",` +
 			`"carrier_code":"E17","carrier_message":"no such street"}`,
-		Failed: `{"type":"urn:waybill:problem:carrier_unavailable","code":"carrier_unavailable",` +
+		machine.Failed: `{"type":"urn:waybill:problem:carrier_unavailable","code":"carrier_unavailable",` +
 			`"title":"The carrier could not be reached; nothing was bought","status":502,"detail":"The carrier could not be reached in ` +
 			`any of the attempts, and nothing was bought. Order it again as a new label_version with a new key.",` +
 			`"instance":"req-1","intent_id":"01000000-0000-0000-0000-000000000000","carrier_code":"E17","carrier_message":"no such street"}`,
 	} {
-		_, got := intent.Ending{State: state, IntentID: intentID, RequestID: "req-1", CarrierCode: "E17", CarrierMessage: "no such street", Label: &Label{
-			ID: label, IntentID: intentID, Parcel: Parcel{OrderID: 1001, ParcelNo: 1, LabelVersion: 2}, Carrier: "sim", Account: "SIM-1",
+		_, got := intent.Ending{State: state, IntentID: intentID, RequestID: "req-1", CarrierCode: "E17", CarrierMessage: "no such street", Label: &query.Label{
+			ID: label, IntentID: intentID, Parcel: query.Parcel{OrderID: 1001, ParcelNo: 1, LabelVersion: 2}, Carrier: "sim", Account: "SIM-1",
 			Service: "ground", TrackingNo: "T1", CostCents: 840, Currency: "USD", Format: "pdf",
 			BoughtAt: time.Date(2026, 4, 1, 10, 0, 0, 123456789, time.UTC),
 		}}.Response()
@@ -91,7 +96,7 @@ func TestLateRepeatForAnotherParcel(t *testing.T) {
 	b.purge()
 	other := submission()
 	other.Key = s.Key
-	require.Equal(t, Answer{Kind: KeyReused, IntentID: id}, b.accept(other))
+	require.Equal(t, accept.Answer{Kind: accept.KeyReused, IntentID: id}, b.accept(other))
 	require.Equal(t, 1, b.count(`SELECT count(*) FROM label_intents`))
 	require.Zero(t, b.count(`SELECT count(*) FROM idempotency_keys`))
 }
@@ -101,18 +106,18 @@ func TestLookup(t *testing.T) {
 	b := setup(t, keyed)
 	s, id := b.accepted()
 	another := withBody(s, "another").Fingerprint
-	lookup := func(caller, key string, fingerprint *[32]byte) Answer {
-		a, err := b.box.Lookup(t.Context(), caller, key, fingerprint)
+	lookup := func(caller, key string, fingerprint [32]byte) accept.Answer {
+		a, err := b.box.Orders.Lookup(t.Context(), accept.Submission{CallerID: caller, Key: key, Fingerprint: fingerprint})
 		require.NoError(t, err)
 		return a
 	}
-	require.Equal(t, NoSuchKey, lookup(s.CallerID, "unheard-of", &s.Fingerprint).Kind)
-	require.Equal(t, NoSuchKey, lookup("returns", s.Key, &s.Fingerprint).Kind)
-	require.Equal(t, InProgress, lookup(s.CallerID, s.Key, &s.Fingerprint).Kind)
-	require.Equal(t, Answer{Kind: KeyReused, IntentID: id}, lookup(s.CallerID, s.Key, &another))
-	require.Equal(t, Answer{Kind: KeyReused, IntentID: id}, lookup(s.CallerID, s.Key, nil))
+	require.Equal(t, accept.NoSuchKey, lookup(s.CallerID, "unheard-of", s.Fingerprint).Kind)
+	require.Equal(t, accept.NoSuchKey, lookup("returns", s.Key, s.Fingerprint).Kind)
+	require.Equal(t, accept.InProgress, lookup(s.CallerID, s.Key, s.Fingerprint).Kind)
+	require.Equal(t, accept.Answer{Kind: accept.KeyReused, IntentID: id}, lookup(s.CallerID, s.Key, another))
+	require.Equal(t, accept.Answer{Kind: accept.KeyReused, IntentID: id}, lookup(s.CallerID, s.Key, [32]byte{}))
 	b.workUntilSettled(id)
-	require.Equal(t, b.accept(s), lookup(s.CallerID, s.Key, &s.Fingerprint))
+	require.Equal(t, b.accept(s), lookup(s.CallerID, s.Key, s.Fingerprint))
 }
 
 func TestReadsAreTheCallersOwn(t *testing.T) {
@@ -122,24 +127,24 @@ func TestReadsAreTheCallersOwn(t *testing.T) {
 	b.workUntilSettled(id)
 	intent, err := b.box.Intent(t.Context(), s.CallerID, id)
 	require.NoError(t, err)
-	require.Equal(t, Purchased, intent.State)
+	require.Equal(t, machine.Purchased, intent.State)
 	byKey, err := b.box.IntentByKey(t.Context(), s.CallerID, s.Key)
 	require.NoError(t, err)
 	require.Equal(t, intent, byKey)
-	labels, _, err := b.box.Labels(t.Context(), s.CallerID, LabelFilter{OrderID: s.Parcel.OrderID}, Page{Limit: 10})
+	labels, _, err := b.box.Labels(t.Context(), s.CallerID, query.LabelFilter{OrderID: s.Parcel.OrderID}, query.Page{Limit: 10})
 	require.NoError(t, err)
 	require.Len(t, labels, 1)
 	require.Equal(t, intent.LabelID, labels[0].ID)
 
 	_, err = b.box.Intent(t.Context(), "returns", id)
-	require.ErrorIs(t, err, ErrNotFound)
+	require.ErrorIs(t, err, problem.ErrNotFound)
 	_, err = b.box.IntentByKey(t.Context(), "returns", s.Key)
-	require.ErrorIs(t, err, ErrNotFound)
+	require.ErrorIs(t, err, problem.ErrNotFound)
 	_, err = b.box.Label(t.Context(), "returns", intent.LabelID)
-	require.ErrorIs(t, err, ErrNotFound)
-	_, err = b.box.Document(t.Context(), "returns", intent.LabelID)
-	require.ErrorIs(t, err, ErrNotFound)
-	labels, _, err = b.box.Labels(t.Context(), "returns", LabelFilter{OrderID: s.Parcel.OrderID}, Page{Limit: 10})
+	require.ErrorIs(t, err, problem.ErrNotFound)
+	_, _, err = b.box.Documents.Label(t.Context(), "returns", intent.LabelID, 1)
+	require.ErrorIs(t, err, problem.ErrNotFound)
+	labels, _, err = b.box.Labels(t.Context(), "returns", query.LabelFilter{OrderID: s.Parcel.OrderID}, query.Page{Limit: 10})
 	require.NoError(t, err)
 	require.Empty(t, labels)
 }
@@ -149,18 +154,18 @@ func TestWait(t *testing.T) {
 	never := func(c *Config) { c.Listen, c.Poll = true, time.Hour }
 
 	type waited struct {
-		answer Answer
+		answer accept.Answer
 		err    error
 	}
 	waiting := func(b *testBundle) int {
-		n, _ := b.box.waiter.Hub.Status()
+		n, _ := b.box.Waiter.Hub.Status()
 		return n
 	}
 	// wait waits in the background.
 	wait := func(b *testBundle, id uuid.UUID) chan waited {
 		done := make(chan waited, 1)
 		go func() {
-			a, err := b.box.Wait(b.t.Context(), Answer{IntentID: id})
+			a, err := b.box.Waiter.Wait(b.t.Context(), accept.Answer{IntentID: id})
 			done <- waited{a, err}
 		}()
 		return done
@@ -193,7 +198,7 @@ func TestWait(t *testing.T) {
 		_, id := b.accepted()
 		w := wait(b, id)
 		b.workUntilSettled(id)
-		require.Equal(t, Final, (<-w).answer.Kind)
+		require.Equal(t, accept.Final, (<-w).answer.Kind)
 	})
 
 	t.Run("TheEndOfThePatienceTellsTheState", func(t *testing.T) {
@@ -202,14 +207,14 @@ func TestWait(t *testing.T) {
 		_, id := b.accepted()
 		ctx, cancel := context.WithCancel(t.Context())
 		cancel()
-		a, err := b.box.Wait(ctx, Answer{IntentID: id})
+		a, err := b.box.Waiter.Wait(ctx, accept.Answer{IntentID: id})
 		require.NoError(t, err)
-		require.Equal(t, Answer{Kind: InProgress, IntentID: id}, a)
+		require.Equal(t, accept.Answer{Kind: accept.InProgress, IntentID: id}, a)
 		b.carrier.will(reply{answer: unknown})
 		requireSnooze(t, b.work(id))
-		a, err = b.box.Wait(ctx, Answer{IntentID: id})
+		a, err = b.box.Waiter.Wait(ctx, accept.Answer{IntentID: id})
 		require.NoError(t, err)
-		require.Equal(t, Answer{Kind: Doubtful, IntentID: id, Waiting: Waiting{Reason: "looking_up", Carrier: "sim", CarrierCode: "timeout"}}, a)
+		require.Equal(t, accept.Answer{Kind: accept.Doubtful, IntentID: id, Waiting: query.Waiting{Reason: "looking_up", Carrier: "sim", CarrierCode: "timeout"}}, a)
 	})
 
 	t.Run("ADoubtLeftToAPersonIsToldAtOnce", func(t *testing.T) {
@@ -218,12 +223,12 @@ func TestWait(t *testing.T) {
 		s, id := b.accepted()
 		b.carrier.will(reply{answer: unknown})
 		require.NoError(t, b.work(id))
-		a, err := b.box.Wait(t.Context(), Answer{IntentID: id})
+		a, err := b.box.Waiter.Wait(t.Context(), accept.Answer{IntentID: id})
 		require.NoError(t, err)
-		require.Equal(t, Doubtful, a.Kind)
+		require.Equal(t, accept.Doubtful, a.Kind)
 
 		// Nor later, when its end is no news: who repeats the order then waits for nothing.
-		h := b.box.waiter.Hub
+		h := b.box.Waiter.Hub
 		require.Eventually(t, func() bool { _, listening := h.Status(); return listening }, 10*time.Second, time.Millisecond)
 		for range 4 {
 			h.Poll()
@@ -231,7 +236,7 @@ func TestWait(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Second)
 		defer cancel()
 		repeated := b.accept(s)
-		a, err = b.box.Wait(ctx, repeated)
+		a, err = b.box.Waiter.Wait(ctx, repeated)
 		require.NoError(t, err)
 		require.Equal(t, repeated, a)
 		require.NoError(t, ctx.Err())
@@ -243,8 +248,8 @@ func TestWait(t *testing.T) {
 		_, id := b.accepted()
 		w := wait(b, id)
 		require.Eventually(t, func() bool { return waiting(b) == 1 }, 10*time.Second, time.Millisecond)
-		b.box.waiter.Hub.Close()
-		require.Equal(t, InProgress, (<-w).answer.Kind)
+		b.box.Waiter.Hub.Close()
+		require.Equal(t, accept.InProgress, (<-w).answer.Kind)
 	})
 }
 
@@ -257,49 +262,49 @@ func TestSettledIDsAreReadBack(t *testing.T) {
 func TestSettle(t *testing.T) {
 	t.Parallel()
 
-	doubtful := func(t *testing.T) (*testBundle, Submission, Settlement) {
+	doubtful := func(t *testing.T) (*testBundle, accept.Submission, settle.Settlement) {
 		t.Helper()
 		b := setup(t, blind)
 		b.carrier.will(reply{answer: unknown})
 		s, id := b.accepted()
 		require.NoError(t, b.work(id))
 		b.exec(`DELETE FROM river_job`)
-		return b, s, Settlement{IntentID: id, Actor: "ops@warehouse", Why: "carrier's support, ticket 7"}
+		return b, s, settle.Settlement{IntentID: id, Actor: "ops@warehouse", Why: "carrier's support, ticket 7"}
 	}
 
 	t.Run("Bought", func(t *testing.T) {
 		t.Parallel()
 		b, s, decision := doubtful(t)
-		decision.Verdict, decision.Account = VerdictBought, "SIM-1"
+		decision.Verdict, decision.Account = settle.Bought, "SIM-1"
 		decision.Label = &carrier.Label{
 			ID: "L77", TrackingNo: "GRD77", Service: "ground", Cost: carrier.Money{Cents: 600, Currency: "USD"},
 		}
-		require.NoError(t, b.box.Settle(t.Context(), decision))
+		require.NoError(t, settleWithoutKey(t.Context(), b.box, decision))
 		a := b.accept(s)
-		require.Equal(t, Final, a.Kind)
+		require.Equal(t, accept.Final, a.Kind)
 		require.Contains(t, string(a.Body), `"tracking_no":"GRD77"`)
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM carrier_calls
 			WHERE kind = 'settle' AND actor = 'ops@warehouse' AND carrier_message = 'carrier''s support, ticket 7'`))
-		require.ErrorIs(t, b.box.Settle(t.Context(), decision), ErrNotSettleable)
+		require.ErrorIs(t, settleWithoutKey(t.Context(), b.box, decision), settle.ErrNotSettleable)
 		require.Equal(t, 1, b.row(decision.IntentID).Labels)
 	})
 
 	t.Run("NotBoughtTryAgain", func(t *testing.T) {
 		t.Parallel()
 		b, _, decision := doubtful(t)
-		decision.Verdict = VerdictTryAgain
-		require.NoError(t, b.box.Settle(t.Context(), decision))
+		decision.Verdict = settle.TryAgain
+		require.NoError(t, settleWithoutKey(t.Context(), b.box, decision))
 		require.Equal(t, 1, b.row(decision.IntentID).Jobs)
 		require.NoError(t, b.work(decision.IntentID))
-		require.Equal(t, Purchased, b.row(decision.IntentID).State)
+		require.Equal(t, machine.Purchased, b.row(decision.IntentID).State)
 		require.Equal(t, 1, b.carrier.charges())
 	})
 
 	t.Run("NotBoughtGiveUp", func(t *testing.T) {
 		t.Parallel()
 		b, s, decision := doubtful(t)
-		decision.Verdict = VerdictGiveUp
-		require.NoError(t, b.box.Settle(t.Context(), decision))
+		decision.Verdict = settle.GiveUp
+		require.NoError(t, settleWithoutKey(t.Context(), b.box, decision))
 		require.Equal(t, 502, b.accept(s).Status)
 		require.NotContains(t, string(b.accept(s).Body), "ticket 7", "why is for the operators")
 		require.NoError(t, b.work(decision.IntentID))
@@ -310,26 +315,26 @@ func TestSettle(t *testing.T) {
 		t.Parallel()
 		b := setup(t, byLookup)
 		_, id := b.accepted()
-		decision := Settlement{IntentID: id, Verdict: VerdictGiveUp, Actor: "ops", Why: "impatience"}
-		require.ErrorIs(t, b.box.Settle(t.Context(), decision), ErrNotSettleable)
+		decision := settle.Settlement{IntentID: id, Verdict: settle.GiveUp, Actor: "ops", Why: "impatience"}
+		require.ErrorIs(t, settleWithoutKey(t.Context(), b.box, decision), settle.ErrNotSettleable)
 		b.carrier.will(reply{answer: unknown})
 		requireSnooze(t, b.work(id))
-		err := b.box.Settle(t.Context(), decision)
-		require.ErrorIs(t, err, ErrNotSettleable)
-		require.NotErrorIs(t, err, ErrUnavailable, "a refusal is not tried again until patience runs out")
+		err := settleWithoutKey(t.Context(), b.box, decision)
+		require.ErrorIs(t, err, settle.ErrNotSettleable)
+		require.NotErrorIs(t, err, problem.ErrUnavailable, "a refusal is not tried again until patience runs out")
 	})
 
 	t.Run("NeedsAReasonAndALabel", func(t *testing.T) {
 		t.Parallel()
 		b, _, decision := doubtful(t)
-		decision.Verdict = VerdictBought
-		require.Error(t, b.box.Settle(t.Context(), decision))
-		decision.Verdict, decision.Why = VerdictGiveUp, ""
-		require.Error(t, b.box.Settle(t.Context(), decision))
+		decision.Verdict = settle.Bought
+		require.Error(t, settleWithoutKey(t.Context(), b.box, decision))
+		decision.Verdict, decision.Why = settle.GiveUp, ""
+		require.Error(t, settleWithoutKey(t.Context(), b.box, decision))
 		decision.Why = "because"
 		decision.Verdict = "perhaps"
-		require.Error(t, b.box.Settle(t.Context(), decision))
-		require.Equal(t, InDoubt, b.row(decision.IntentID).State)
+		require.Error(t, settleWithoutKey(t.Context(), b.box, decision))
+		require.Equal(t, machine.InDoubt, b.row(decision.IntentID).State)
 	})
 }
 
@@ -337,24 +342,24 @@ func TestSettle(t *testing.T) {
 // somebody's word, the answer is lost, and the label is bought: the same word, sent again, must not buy another.
 func TestAVerdictIsOfOneDoubt(t *testing.T) {
 	t.Parallel()
-	for name, verdict := range map[string]Verdict{"TryAgain": VerdictTryAgain, "GiveUp": VerdictGiveUp} {
+	for name, verdict := range map[string]settle.Verdict{"TryAgain": settle.TryAgain, "GiveUp": settle.GiveUp} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b := setup(t, blind)
 			id := b.left(submission()) // nothing was bought, and the carrier's support says so
-			word := Settlement{
-				IntentID: id, Verdict: VerdictTryAgain, Attempts: b.row(id).Attempts,
+			word := settle.Settlement{
+				IntentID: id, Verdict: settle.TryAgain, Attempts: b.row(id).Attempts,
 				Actor: "jane", Why: "support, ticket 7: nothing under this reference",
 			}
-			require.NoError(t, b.box.Settle(t.Context(), word))
+			require.NoError(t, settleWithoutKey(t.Context(), b.box, word))
 			b.carrier.will(reply{charge: true, answer: unknown})
 			require.NoError(t, b.work(id))
-			require.Equal(t, SettledByPerson, b.row(id).SettledBy)
+			require.Equal(t, machine.SettledByPerson, b.row(id).SettledBy)
 
 			word.Verdict = verdict
-			err := b.box.Settle(t.Context(), word) // the first answer was lost; or a colleague has read the same ticket
-			require.ErrorIs(t, err, ErrNotSettleable)
-			require.Equal(t, InDoubt, b.row(id).State)
+			err := settleWithoutKey(t.Context(), b.box, word) // the first answer was lost; or a colleague has read the same ticket
+			require.ErrorIs(t, err, settle.ErrNotSettleable)
+			require.Equal(t, machine.InDoubt, b.row(id).State)
 			require.NoError(t, b.work(id))
 			require.Equal(t, 1, b.carrier.charges())
 		})

@@ -3,16 +3,21 @@ package outbox
 import (
 	"strings"
 	"testing"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/accept"
+	"waybill/outbox/machine"
+	"waybill/outbox/query"
+	"waybill/outbox/settle"
+	"waybill/outbox/void"
 	"waybill/test/testdb"
 )
 
 // reprintOf is the next version of an order, which wants the label before it voided.
-func reprintOf(s Submission) Submission {
+func reprintOf(s accept.Submission) accept.Submission {
 	s.Parcel.LabelVersion++
 	s.Key += ":again"
 	s.VoidPrevious = true
@@ -20,24 +25,24 @@ func reprintOf(s Submission) Submission {
 }
 
 // buyReprint orders the reprint of an order and has it bought.
-func (v *voiding) buyReprint(of Submission) uuid.UUID {
+func (v *voiding) buyReprint(of accept.Submission) uuid.UUID {
 	v.t.Helper()
 	a := v.accept(reprintOf(of))
-	require.Equal(v.t, Accepted, a.Kind)
+	require.Equal(v.t, accept.Accepted, a.Kind)
 	require.NoError(v.t, v.testBundle.work(a.IntentID))
-	require.Equal(v.t, Purchased, v.row(a.IntentID).State)
+	require.Equal(v.t, machine.Purchased, v.row(a.IntentID).State)
 	return a.IntentID
 }
 
 // requireUntouched allows a label to differ only in what it says about its other versions.
-func (v *voiding) requireUntouched(was Label) {
+func (v *voiding) requireUntouched(was query.Label) {
 	v.t.Helper()
 	now := v.now(was.ID)
 	was.Standing = now.Standing
 	require.Equal(v.t, was, now)
 }
 
-func (v *voiding) now(id uuid.UUID) Label { return v.label(v.order.CallerID, id) }
+func (v *voiding) now(id uuid.UUID) query.Label { return v.label(v.order.CallerID, id) }
 
 func TestReprintVoidsThePreviousLabel(t *testing.T) {
 	t.Parallel()
@@ -57,13 +62,13 @@ func TestReprintVoidsThePreviousLabel(t *testing.T) {
 			requireUntouched()
 		}
 		require.NoError(t, v.testBundle.work(again.IntentID))
-		require.Equal(t, Purchased, v.row(again.IntentID).State)
+		require.Equal(t, machine.Purchased, v.row(again.IntentID).State)
 		now := v.now(was.ID)
-		require.Equal(t, VoidRequested, now.VoidState)
-		require.EqualValues(t, FirstRevision+1, now.Revision)
+		require.Equal(t, void.Requested, now.VoidState)
+		require.EqualValues(t, query.FirstRevision+1, now.Revision)
 		require.Equal(t, 1, v.count(voidJobs))
 		require.NoError(t, v.work(was.ID))
-		require.Equal(t, VoidVoided, v.now(was.ID).VoidState)
+		require.Equal(t, void.Voided, v.now(was.ID).VoidState)
 		require.Equal(t, 1, v.count(`SELECT count(*) FROM labels WHERE label_version = 2 AND void_state = 'none'`))
 	})
 
@@ -77,7 +82,7 @@ func TestReprintVoidsThePreviousLabel(t *testing.T) {
 
 		// The next one replaces the label that there is, and not the version before, which has none.
 		v.buyReprint(refused)
-		require.Equal(t, VoidRequested, v.now(was.ID).VoidState)
+		require.Equal(t, void.Requested, v.now(was.ID).VoidState)
 	})
 
 	// The caller's own DELETE, and its note, commit while the reprint waits for the label.
@@ -96,7 +101,7 @@ func TestReprintVoidsThePreviousLabel(t *testing.T) {
 		require.NoError(t, <-done)
 		now := v.now(was.ID)
 		require.Equal(t, "ring twice", now.Note)
-		require.EqualValues(t, FirstRevision+1, now.Revision)
+		require.EqualValues(t, query.FirstRevision+1, now.Revision)
 		require.Zero(t, v.count(voidJobs))
 	})
 
@@ -112,7 +117,7 @@ func TestReprintVoidsThePreviousLabel(t *testing.T) {
 
 	// Under the same rules as a DELETE.
 	for state, want := range map[string]string{
-		VoidRequested: VoidRequested, VoidVoided: VoidVoided, VoidRefused: VoidRefused, VoidInDoubt: VoidRequested,
+		void.Requested: void.Requested, void.Voided: void.Voided, void.Refused: void.Refused, void.InDoubt: void.Requested,
 	} {
 		t.Run("WhoseVoidIs/"+state, func(t *testing.T) {
 			t.Parallel()
@@ -129,7 +134,7 @@ func TestReprintVoidsThePreviousLabel(t *testing.T) {
 				asked = 1
 			}
 			require.Equal(t, asked, v.count(voidJobs))
-			require.EqualValues(t, FirstRevision+asked, now.Revision)
+			require.EqualValues(t, query.FirstRevision+asked, now.Revision)
 			require.Equal(t, asked == 0, now.VoidCode == "said")
 		})
 	}
@@ -149,7 +154,7 @@ func TestReprintVoidsThePreviousLabel(t *testing.T) {
 					v.carrier.onCall = nil
 					v.expireLease(id)
 					require.NoError(t, v.testBundle.work(id)) // finds an open call, and leaves it to a person
-					require.Equal(t, SettledByPerson, v.row(id).SettledBy)
+					require.Equal(t, machine.SettledByPerson, v.row(id).SettledBy)
 				}
 				require.NoError(t, v.testBundle.work(id))
 			},
@@ -157,8 +162,8 @@ func TestReprintVoidsThePreviousLabel(t *testing.T) {
 				v.carrier.caps = blind
 				v.carrier.will(reply{charge: true, answer: unknown})
 				require.NoError(t, v.testBundle.work(id))
-				require.NoError(t, v.box.Settle(t.Context(), Settlement{
-					IntentID: id, Verdict: VerdictBought, Account: "SIM-1", Actor: "ops", Why: "invoice 4711",
+				require.NoError(t, settleWithoutKey(t.Context(), v.box, settle.Settlement{
+					IntentID: id, Verdict: settle.Bought, Account: "SIM-1", Actor: "ops", Why: "invoice 4711",
 					Label: &carrier.Label{ID: "L77", TrackingNo: "GRD77", Cost: carrier.Money{Cents: 600, Currency: "USD"}},
 				}))
 			},
@@ -168,8 +173,8 @@ func TestReprintVoidsThePreviousLabel(t *testing.T) {
 				v, was := setupVoiding(t)
 				id := v.accept(reprintOf(v.order)).IntentID
 				learn(v, id)
-				require.Equal(t, Purchased, v.row(id).State)
-				require.Equal(t, VoidRequested, v.now(was.ID).VoidState)
+				require.Equal(t, machine.Purchased, v.row(id).State)
+				require.Equal(t, void.Requested, v.now(was.ID).VoidState)
 				require.Equal(t, 1, v.count(voidJobs))
 			})
 		}
@@ -187,7 +192,7 @@ func TestReprintVoidsThePreviousLabel(t *testing.T) {
 			FOR EACH ROW WHEN (NEW.kind = 'void_label') EXECUTE FUNCTION refuse()`)
 		again := v.accept(reprintOf(v.order)).IntentID
 		require.NoError(t, v.testBundle.work(again))
-		require.Equal(t, InDoubt, v.row(again).State, "what cannot be stored is kept as evidence")
+		require.Equal(t, machine.InDoubt, v.row(again).State, "what cannot be stored is kept as evidence")
 		require.Equal(t, 1, v.count(`SELECT count(*) FROM labels`), "and not without the void")
 		v.requireUntouched(was)
 		require.Zero(t, v.count(`SELECT count(*) FROM labels WHERE replaced_at IS NOT NULL`))
@@ -208,26 +213,26 @@ func TestAParcelWithTwoLiveLabelsShows(t *testing.T) {
 	v, was := setupVoiding(t)
 	requireShown := func(states map[string]int) {
 		t.Helper()
-		require.NoError(t, v.box.Gauge(t.Context()))
-		for _, state := range []string{VoidNone, VoidRequested, VoidRefused, VoidInDoubt} {
-			require.InDelta(t, states[state], value(v.box.cfg.Metrics.gauges.Replaced.WithLabelValues(state)), 0, state)
+		require.NoError(t, v.box.Maintenance.Gauge(t.Context()))
+		for _, state := range []string{void.None, void.Requested, void.Refused, void.InDoubt} {
+			require.InDelta(t, states[state], value(v.box.cfg.Metrics.maintenance.Replaced.WithLabelValues(state)), 0, state)
 		}
 	}
 	requireShown(nil)
 	s := reprintOf(v.order)
 	s.VoidPrevious = false
 	require.NoError(t, v.testBundle.work(v.accept(s).IntentID))
-	requireShown(map[string]int{VoidNone: 1})
+	requireShown(map[string]int{void.None: 1})
 	v.ask(was.ID)
-	requireShown(map[string]int{VoidRequested: 1})
+	requireShown(map[string]int{void.Requested: 1})
 	v.carrier.voidAnswers = []carrier.VoidResult{{State: carrier.VoidRefused, Code: "shipped"}}
 	require.NoError(t, v.work(was.ID))
-	requireShown(map[string]int{VoidRefused: 1})
+	requireShown(map[string]int{void.Refused: 1})
 
 	third := v.buyReprint(s)
-	requireShown(map[string]int{VoidRefused: 1, VoidRequested: 1})
+	requireShown(map[string]int{void.Refused: 1, void.Requested: 1})
 	v.exec(`UPDATE labels SET void_state = 'voided', voided_at = now() WHERE label_version = 2`)
-	requireShown(map[string]int{VoidRefused: 1})
+	requireShown(map[string]int{void.Refused: 1})
 	v.exec(`UPDATE labels SET void_state = 'voided', voided_at = now() WHERE intent_id = $1`, third)
 	requireShown(nil) // The first is the only one again.
 }

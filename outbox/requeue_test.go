@@ -5,23 +5,25 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/rivertype"
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier"
 	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/intent"
-	"waybill/outbox/internal/purchase"
 	"waybill/outbox/internal/txn"
+	"waybill/outbox/jobs"
+	"waybill/outbox/machine"
+	"waybill/outbox/purchase"
+	"waybill/outbox/query"
 	"waybill/test/testdb"
 )
 
 // rung is a job as River hands it out.
-func rung(args BuyLabel) *river.Job[BuyLabel] {
-	return &river.Job[BuyLabel]{JobRow: &rivertype.JobRow{Attempt: 1}, Args: args}
+func rung(args jobs.BuyLabel) *river.Job[jobs.BuyLabel] {
+	return &river.Job[jobs.BuyLabel]{JobRow: &rivertype.JobRow{Attempt: 1}, Args: args}
 }
 
 // reorderedJob is the same job as another build may write it: other members, in another order.
@@ -31,8 +33,8 @@ type reorderedJob struct {
 	IntentID uuid.UUID `json:"intent_id" river:"unique"`
 }
 
-func (reorderedJob) Kind() string                 { return BuyLabel{}.Kind() }
-func (reorderedJob) InsertOpts() river.InsertOpts { return BuyLabel{}.InsertOpts() }
+func (reorderedJob) Kind() string                 { return jobs.BuyLabel{}.Kind() }
+func (reorderedJob) InsertOpts() river.InsertOpts { return jobs.BuyLabel{}.InsertOpts() }
 
 // TestDoorbell: a job rings, and nothing else. Whatever is wrong with it, the intent decides what is
 // bought, how often, and from whom.
@@ -41,7 +43,7 @@ func TestDoorbell(t *testing.T) {
 
 	ring := func(b *testBundle) int {
 		b.exec(`UPDATE idempotency_keys SET created_at = created_at - interval '1 minute'`)
-		n, err := b.box.RequeueOrphans(b.t.Context())
+		n, err := requeueOrphans(b.t.Context(), b.box)
 		require.NoError(b.t, err)
 		return n
 	}
@@ -68,8 +70,8 @@ func TestDoorbell(t *testing.T) {
 		b := setup(t, keyed)
 		for _, name := range []string{"", "a name of yesterday"} {
 			_, id := b.accepted()
-			require.NoError(t, b.buyer.Work(t.Context(), rung(BuyLabel{IntentID: id, Carrier: name})))
-			require.Equal(t, Purchased, b.row(id).State)
+			require.NoError(t, b.buyer.Work(t.Context(), rung(jobs.BuyLabel{IntentID: id, Carrier: name})))
+			require.Equal(t, machine.Purchased, b.row(id).State)
 		}
 	})
 
@@ -79,7 +81,7 @@ func TestDoorbell(t *testing.T) {
 		s := submission()
 		s.Carrier = "dove"
 		id := b.accept(s).IntentID
-		require.Equal(t, purchase.UnknownAccountWait, requireSnooze(t, b.buyer.Work(t.Context(), rung(BuyLabel{IntentID: id, Carrier: "dove"}))))
+		require.Equal(t, purchase.UnknownAccountWait, requireSnooze(t, b.buyer.Work(t.Context(), rung(jobs.BuyLabel{IntentID: id, Carrier: "dove"}))))
 		require.Zero(t, b.row(id).Attempts)
 	})
 
@@ -89,7 +91,7 @@ func TestDoorbell(t *testing.T) {
 		b.warm()
 		require.NoError(t, b.work(uuid.New()))
 		var cancelled *river.JobCancelError
-		require.ErrorAs(t, b.buyer.Work(t.Context(), rung(BuyLabel{IntentID: uuid.New()})), &cancelled)
+		require.ErrorAs(t, b.buyer.Work(t.Context(), rung(jobs.BuyLabel{IntentID: uuid.New()})), &cancelled)
 	})
 
 	t.Run("AJobCannotTakeAnOrderToAnotherCarrier", func(t *testing.T) {
@@ -103,7 +105,7 @@ func TestDoorbell(t *testing.T) {
 		b.warm()
 		require.ErrorIs(t, b.work(id), txn.ErrBroken)
 		require.Zero(t, b.carrier.callCount())
-		require.Equal(t, row{State: Pending, KeyState: "started", Jobs: 1}, b.row(id))
+		require.Equal(t, row{State: machine.Pending, KeyState: "started", Jobs: 1}, b.row(id))
 	})
 
 	t.Run("OneLiveJobHoweverItsArgsAreWritten", func(t *testing.T) {
@@ -111,7 +113,7 @@ func TestDoorbell(t *testing.T) {
 		b := setup(t, keyed)
 		_, id := b.accepted()
 		for _, args := range []river.JobArgs{
-			BuyLabel{IntentID: id, Carrier: "another"},
+			jobs.BuyLabel{IntentID: id, Carrier: "another"},
 			reorderedJob{IntentID: id, Carrier: "sim", Reason: "another build"},
 		} {
 			tx := b.begin()
@@ -146,10 +148,10 @@ func TestDoorbell(t *testing.T) {
 		b.carrier.onCall = func() {
 			b.exec(`UPDATE river_job SET state = 'discarded', finalized_at = now()`)
 			require.Zero(t, ring(b), "the lease lives")
-			requireSnooze(t, b.buyer.Work(t.Context(), rung(BuyLabel{IntentID: id, Carrier: "sim"})))
+			requireSnooze(t, b.buyer.Work(t.Context(), rung(jobs.BuyLabel{IntentID: id, Carrier: "sim"})))
 		}
 		require.NoError(t, b.work(id))
-		require.Equal(t, Purchased, b.row(id).State)
+		require.Equal(t, machine.Purchased, b.row(id).State)
 		require.Equal(t, 1, b.carrier.callCount())
 	})
 }
@@ -159,8 +161,8 @@ func TestNextRetry(t *testing.T) {
 	t.Parallel()
 	t0 := time.Date(2026, 11, 30, 12, 0, 0, 0, time.UTC)
 	b := setup(t, keyed, func(c *Config) { c.Now = func() time.Time { return t0 } })
-	for _, failures := range []int{0, 1, 5, 20, 310, 1000, BuyLabel{}.InsertOpts().MaxAttempts} {
-		job := rung(BuyLabel{})
+	for _, failures := range []int{0, 1, 5, 20, 310, 1000, jobs.BuyLabel{}.InsertOpts().MaxAttempts} {
+		job := rung(jobs.BuyLabel{})
 		job.Errors = make([]rivertype.AttemptError, failures)
 		for range 50 {
 			delay := b.buyer.NextRetry(job).Sub(t0)
@@ -170,16 +172,7 @@ func TestNextRetry(t *testing.T) {
 	}
 }
 
-// openGate counts who went in and who came out.
-type openGate struct{ in, out int }
-
-func (g *openGate) Enter() (func(carrier.Outcome), time.Duration) {
-	g.in++
-	return func(carrier.Outcome) { g.out++ }, 0
-}
-
-// TestEveryExit: whichever way an attempt ends, it gives back its place at the gate, once, and its lease
-// ends.
+// TestEveryExit: whichever way an attempt ends, its lease ends.
 func TestEveryExit(t *testing.T) {
 	t.Parallel()
 	exits := map[string]func(b *testBundle, id uuid.UUID){
@@ -209,14 +202,12 @@ func TestEveryExit(t *testing.T) {
 			b.warm()
 			_, id := b.accepted()
 			prepare(b, id)
-			var gate openGate
-			buyer, err := b.box.NewBuyer(map[string]Account{"sim": {Carrier: b.carrier, Timeout: time.Second, Gate: &gate}})
+			buyer, err := b.box.Purchases.NewWorker(map[string]purchase.Account{"sim": {Carrier: b.carrier, Timeout: time.Second}})
 			require.NoError(t, err)
 			func() {
 				defer func() { _ = recover() }() // as River does
-				_ = buyer.Work(t.Context(), rung(BuyLabel{IntentID: id, Carrier: "sim"}))
+				_ = buyer.Work(t.Context(), rung(jobs.BuyLabel{IntentID: id, Carrier: "sim"}))
 			}()
-			require.Equal(t, openGate{in: 1, out: 1}, gate)
 			if !strings.Contains("Panic HeldByOther", name) {
 				require.False(t, b.row(id).Leased, "the lease is given back")
 			}
@@ -239,13 +230,13 @@ func (b *testBundle) claimed(id uuid.UUID) {
 func TestShareOfWorkers(t *testing.T) {
 	t.Parallel()
 	b := setup(t, keyed)
-	buyer, err := b.box.NewBuyer(map[string]Account{"sim": {Carrier: b.carrier, Timeout: b.box.cfg.Lease / 3, Share: 1}})
+	buyer, err := b.box.Purchases.NewWorker(map[string]purchase.Account{"sim": {Carrier: b.carrier, Timeout: b.box.cfg.Lease / 3, Share: 1}})
 	require.NoError(t, err)
 	work := func(id uuid.UUID) error {
 		var row rivertype.JobRow
 		require.NoError(t, b.db.QueryRow(t.Context(), `
 			SELECT id, queue FROM river_job WHERE args ->> 'intent_id' = $1`, id.String()).Scan(&row.ID, &row.Queue))
-		return buyer.Work(t.Context(), &river.Job[BuyLabel]{JobRow: &row, Args: BuyLabel{IntentID: id, Carrier: "sim"}})
+		return buyer.Work(t.Context(), &river.Job[jobs.BuyLabel]{JobRow: &row, Args: jobs.BuyLabel{IntentID: id, Carrier: "sim"}})
 	}
 	queueOf := func(id uuid.UUID) (queue string) {
 		require.NoError(t, b.db.QueryRow(t.Context(), `
@@ -265,7 +256,7 @@ func TestShareOfWorkers(t *testing.T) {
 		require.NoError(t, work(second))
 	}
 	require.NoError(t, work(first))
-	b.carrier.onCall = func() { require.Equal(t, SharedQueue, queueOf(third), "the first has given its place back") }
+	b.carrier.onCall = func() { require.Equal(t, jobs.SharedQueue, queueOf(third), "the first has given its place back") }
 	require.NoError(t, work(third))
 	require.Equal(t, 3, b.carrier.charges())
 }
@@ -280,10 +271,10 @@ func TestACarriersNameThatIsNoQueue(t *testing.T) {
 	b.exec(`DELETE FROM river_job`)
 	b.exec(`UPDATE labels SET bought_at = bought_at - interval '1 minute'`)
 	b.exec(`UPDATE labels SET carrier = 'ups_' WHERE label_id = $1`, odd)
-	_, err := b.box.RequeueOrphans(t.Context())
+	_, err := requeueOrphans(t.Context(), b.box)
 	require.NoError(t, err)
-	require.Equal(t, 1, b.count(documentJobs+` AND queue = $1 AND args ->> 'label_id' = $2`, SharedQueue, odd.String()))
-	require.Equal(t, 1, b.count(documentJobs+` AND queue = $1 AND args ->> 'label_id' = $2`, Queue("sim"), good.String()))
+	require.Equal(t, 1, b.count(documentJobs+` AND queue = $1 AND args ->> 'label_id' = $2`, jobs.SharedQueue, odd.String()))
+	require.Equal(t, 1, b.count(documentJobs+` AND queue = $1 AND args ->> 'label_id' = $2`, jobs.Queue("sim"), good.String()))
 }
 
 // TestJobsAreDatedByTheDatabase: a process whose clock is ahead must not have its jobs wait for that.
@@ -311,7 +302,7 @@ func TestAClockSetBackKeepsNoJobWaiting(t *testing.T) {
 	b.exec(date, early, "5 seconds")
 	scheduled := `SELECT (extract(epoch FROM scheduled_at) * 1e6)::bigint FROM river_job WHERE args ->> 'intent_id' = $1::uuid::text`
 	before := b.count(scheduled, early)
-	n, err := b.box.RequeueOrphans(t.Context())
+	n, err := requeueOrphans(t.Context(), b.box)
 	require.NoError(t, err)
 	require.Equal(t, 1, n)
 	due := `SELECT count(*) FROM river_job WHERE args ->> 'intent_id' = $1::uuid::text AND scheduled_at <= now()`
@@ -324,15 +315,15 @@ func TestAServedQueueKeepsItsJobs(t *testing.T) {
 	t.Parallel()
 	b := setup(t, keyed)
 	b.accepted()
-	own := Queue("sim")
+	own := jobs.Queue("sim")
 	b.exec(`UPDATE river_job SET queue = $1, scheduled_at = now() - interval '61 minutes'`, own)
 	b.exec(`INSERT INTO river_queue (name, created_at, updated_at) VALUES ($1, now(), now())`, own)
 	ring := func(want int) {
 		t.Helper()
-		n, err := b.box.RequeueOrphans(t.Context())
+		n, err := requeueOrphans(t.Context(), b.box)
 		require.NoError(t, err)
 		require.Equal(t, want, n)
-		require.Equal(t, want, b.count(`SELECT count(*) FROM river_job WHERE queue = $1`, SharedQueue))
+		require.Equal(t, want, b.count(`SELECT count(*) FROM river_job WHERE queue = $1`, jobs.SharedQueue))
 	}
 	ring(0)
 	b.exec(`UPDATE river_queue SET updated_at = now() - interval '61 minutes'`) // Its workers are gone.
@@ -349,11 +340,11 @@ func TestAWorkersWrongClockMakesNoLabelLate(t *testing.T) {
 			b.accepted()
 			available := func() int { return b.count(`SELECT count(*) FROM river_job WHERE state = 'available'`) }
 			b.exec(`UPDATE river_job SET state = $1, attempt = 1, attempted_at = now(), scheduled_at = now() + interval '1 day'`, state)
-			_, err := b.box.RequeueOrphans(t.Context())
+			_, err := requeueOrphans(t.Context(), b.box)
 			require.NoError(t, err)
 			require.Zero(t, available(), "a carrier may have asked for it")
 			b.exec(`UPDATE river_job SET attempted_at = now() - interval '61 minutes'`)
-			_, err = b.box.RequeueOrphans(t.Context())
+			_, err = requeueOrphans(t.Context(), b.box)
 			require.NoError(t, err)
 			require.Equal(t, 1, available())
 		})
@@ -376,12 +367,12 @@ func TestOnePassReplacesTheLostJobsOfABacklog(t *testing.T) {
 		INSERT INTO idempotency_keys (caller_id, idem_key, request_hash, created_at)
 		SELECT caller_id, idem_key, request_hash, now() - interval '1 minute' FROM i`, orders)
 	b.exec(`ALTER TABLE river_job ADD COLUMN time_limit interval DEFAULT current_setting('statement_timeout')::interval`)
-	require.NoError(t, b.box.Gauge(t.Context()))
-	require.Equal(t, orders, b.box.Backlog())
+	require.NoError(t, b.box.Maintenance.Gauge(t.Context()))
+	require.Equal(t, orders, b.box.Maintenance.Backlog())
 
-	require.Equal(t, orders, b.must(b.box.ReplaceLostJobs(t.Context())))
+	require.Equal(t, orders, b.must(b.box.Maintenance.ReplaceLostJobs(t.Context())))
 	require.Equal(t, orders, b.count(`SELECT count(DISTINCT args) FROM river_job WHERE time_limit > '1 minute'`))
-	require.Zero(t, b.must(b.box.ReplaceLostJobs(t.Context())))
+	require.Zero(t, b.must(b.box.Maintenance.ReplaceLostJobs(t.Context())))
 
 	b.accepted()
 	require.Equal(t, 1, b.count(`SELECT count(*) FROM river_job WHERE time_limit = '5 seconds'`), "other transactions keep the short limit")
@@ -391,15 +382,15 @@ func TestAReplacedJobKeepsItsOrdersPriority(t *testing.T) {
 	t.Parallel()
 	b := setup(t, keyed)
 	want := map[uuid.UUID]int{}
-	for priority, level := range map[Priority]int{PriorityHigh: 1, PriorityNormal: 2, PriorityLow: 3} {
+	for priority, level := range map[query.Priority]int{query.PriorityHigh: 1, query.PriorityNormal: 2, query.PriorityLow: 3} {
 		s := submission()
 		s.Priority = priority
 		want[b.accept(s).IntentID] = level
 	}
 	b.exec(`DELETE FROM river_job; UPDATE idempotency_keys SET created_at = now() - interval '1 minute'`)
-	require.Equal(t, len(want), b.must(b.box.ReplaceLostJobs(t.Context())))
+	require.Equal(t, len(want), b.must(b.box.Maintenance.ReplaceLostJobs(t.Context())))
 	for id, level := range want {
-		require.Equal(t, level, b.count(`SELECT priority FROM river_job WHERE args ->> 'intent_id' = $1 AND queue = $2`, id.String(), SharedQueue))
+		require.Equal(t, level, b.count(`SELECT priority FROM river_job WHERE args ->> 'intent_id' = $1 AND queue = $2`, id.String(), jobs.SharedQueue))
 	}
 }
 
@@ -407,7 +398,7 @@ func TestAReplacedJobKeepsItsOrdersPriority(t *testing.T) {
 func TestASurplusJobOfAParkedOrderIsHarmless(t *testing.T) {
 	t.Parallel()
 	insertJob := func(b *testBundle, id uuid.UUID) {
-		_, err := b.box.river.Insert(b.t.Context(), BuyLabel{IntentID: id, Carrier: "sim"}, nil)
+		_, err := b.box.river.Insert(b.t.Context(), jobs.BuyLabel{IntentID: id, Carrier: "sim"}, nil)
 		require.NoError(b.t, err)
 	}
 	requireBoughtInTurn := func(b *testBundle, ids ...uuid.UUID) {

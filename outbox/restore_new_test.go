@@ -8,14 +8,17 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/carrier/sim/simbench"
-	"waybill/carrier/sim/simserver"
 	"waybill/carrier/usps"
-	"waybill/outbox/internal/machine"
-	"waybill/outbox/internal/recovery"
+	"waybill/outbox/accept"
+	"waybill/outbox/machine"
+	"waybill/outbox/query"
+	"waybill/outbox/recovery"
+	"waybill/outbox/settle"
+	"waybill/simulator"
+	"waybill/test/simbench"
 )
 
-func sentAt(s Submission, at time.Time) Submission {
+func sentAt(s accept.Submission, at time.Time) accept.Submission {
 	s.FirstSentAt = at
 	return s
 }
@@ -40,13 +43,13 @@ func (r *restoreRig) restoreEarlier() {
 func (r *restoreRig) declare(callerID string) {
 	r.t.Helper()
 	r.exec(`INSERT INTO callers (caller_id) SELECT $1 WHERE $1 <> '' ON CONFLICT DO NOTHING`, callerID)
-	require.NoError(r.t, r.box.DeclareRepeated(r.t.Context(), Repeated{CallerID: callerID, AllCallers: callerID == "", Actor: "ops", Why: "a test"}))
+	require.NoError(r.t, recoveries(r.box).DeclareRepeated(r.t.Context(), recovery.Repeated{CallerID: callerID, AllCallers: callerID == "", Actor: "ops", Why: "a test"}))
 }
 
 // requireConcerned places an order. The API, the worker and searches must all agree on whether a recovery concerns it.
-func (r *restoreRig) requireConcerned(want bool, s Submission) {
+func (r *restoreRig) requireConcerned(want bool, s accept.Submission) {
 	r.t.Helper()
-	mayBeLost, err := r.box.SubmissionMayBeLost(r.t.Context(), s)
+	mayBeLost, err := r.box.Orders.MayBeLost(r.t.Context(), s)
 	require.NoError(r.t, err)
 	require.Equal(r.t, want, mayBeLost, "before it is accepted")
 	id := r.submit(s)
@@ -54,7 +57,7 @@ func (r *restoreRig) requireConcerned(want bool, s Submission) {
 	r.drain()
 	require.Equal(r.t, want, r.count(`SELECT count(*) FROM recovery_intents WHERE intent_id = $1`, id) == 1, "a call was assumed")
 	if !want {
-		require.Equal(r.t, Purchased, r.intent(id).State)
+		require.Equal(r.t, machine.Purchased, r.intent(id).State)
 		require.Equal(r.t, 1, r.row(id).Calls)
 		require.Zero(r.t, r.count(`SELECT count(*) FROM carrier_calls WHERE intent_id = $1 AND kind = 'find'`, id))
 	}
@@ -64,7 +67,7 @@ func TestNewOrdersDuringARecovery(t *testing.T) {
 	t.Parallel()
 	first := submission()
 	v1, v2 := version(first, 1, "sim"), replacing(version(first, 2, "sim"))
-	another := func() Submission { return version(submission(), 1, "blind") }
+	another := func() accept.Submission { return version(submission(), 1, "blind") }
 	for name, scenario := range map[string]func(*testing.T, *restoreRig){
 		"OnlyATimeAfterTheAllowanceCounts": func(_ *testing.T, r *restoreRig) {
 			r.backUp()
@@ -72,14 +75,14 @@ func TestNewOrdersDuringARecovery(t *testing.T) {
 			began := r.status().BeganAt
 			r.requireConcerned(true, another())
 			r.requireConcerned(true, sentAt(another(), began.Add(-time.Second)))
-			r.requireConcerned(true, sentAt(another(), began.Add(FirstSentSkew)))
-			r.requireConcerned(false, sentAt(another(), began.Add(FirstSentSkew+time.Second)))
+			r.requireConcerned(true, sentAt(another(), began.Add(recovery.ClockSkew)))
+			r.requireConcerned(false, sentAt(another(), began.Add(recovery.ClockSkew+time.Second)))
 			r.requireLedger(1, "T1")
 		},
 		"ATimeInTheFutureIsNotTrusted": func(_ *testing.T, r *restoreRig) {
 			r.backUp()
 			r.restoreEarlier()
-			r.requireConcerned(true, sentAt(another(), r.clock().Add(2*FirstSentSkew)))
+			r.requireConcerned(true, sentAt(another(), r.clock().Add(2*recovery.ClockSkew)))
 		},
 		"AChangedTimeEndsTheTrustInItsCaller": func(t *testing.T, r *restoreRig) {
 			sent := r.clock()
@@ -146,7 +149,7 @@ func TestNewOrdersDuringARecovery(t *testing.T) {
 			r.order(v1)
 			r.restoreEarlier()
 			r.requireConcerned(true, sentAt(v2, r.clock()))
-			require.Equal(t, UnclaimedLabel, r.status().Problems[0].Kind)
+			require.Equal(t, recovery.Unclaimed, r.status().Problems[0].Kind)
 			r.order(v1)
 			r.requireLedger(2, "T2")
 		},
@@ -181,7 +184,7 @@ func TestNewOrdersDuringARecovery(t *testing.T) {
 			r.declare(v1.CallerID)
 			r.requireConcerned(false, another())
 			r.requireLedger(2, "T1", "T2")
-			require.ErrorIs(t, r.box.MayOrder(t.Context(), v1.CallerID, version(submission(), 2).Parcel), ErrVersionConflict)
+			require.ErrorIs(t, r.box.Orders.MayOrder(t.Context(), accept.Submission{CallerID: v1.CallerID, Parcel: version(submission(), 2).Parcel}), accept.ErrVersionConflict)
 		},
 		"EvidenceOutweighsADeclaration": func(t *testing.T, r *restoreRig) {
 			late := sentAt(version(submission(), 1, "sim"), r.clock().Add(-2*time.Hour))
@@ -195,20 +198,20 @@ func TestNewOrdersDuringARecovery(t *testing.T) {
 			r.requireConcerned(true, v2)
 			r.requireConcerned(true, late)
 			r.requireLedger(2, "T1", "T2")
-			require.NoError(t, r.box.MayOrderSubmission(t.Context(), version(late, 3)))
+			require.NoError(t, r.box.Orders.MayOrder(t.Context(), version(late, 3)))
 		},
 		"Steps": func(t *testing.T, r *restoreRig) {
-			all := Repeated{AllCallers: true, Actor: "ops", Why: "a test"}
-			require.ErrorIs(t, r.box.DeclareRepeated(t.Context(), all), ErrNoRecovery)
+			all := recovery.Repeated{AllCallers: true, Actor: "ops", Why: "a test"}
+			require.ErrorIs(t, recoveries(r.box).DeclareRepeated(t.Context(), all), recovery.ErrNone)
 			r.backUp()
 			r.restoreEarlier()
-			require.Equal(t, StepStartWorkers, r.status().NextStep())
+			require.Equal(t, recovery.StartWorkers, r.status().NextStep())
 			require.False(t, r.status().Settled())
 			r.drain()
-			require.ErrorIs(t, r.box.DeclareRepeated(t.Context(), Repeated{CallerID: "nobody", Actor: "ops", Why: "a test"}), ErrUnknownCaller)
-			require.ErrorContains(t, r.box.DeclareRepeated(t.Context(), Repeated{Actor: "ops", Why: "a test"}), "either one caller or all")
+			require.ErrorIs(t, recoveries(r.box).DeclareRepeated(t.Context(), recovery.Repeated{CallerID: "nobody", Actor: "ops", Why: "a test"}), recovery.ErrUnknownCaller)
+			require.ErrorContains(t, recoveries(r.box).DeclareRepeated(t.Context(), recovery.Repeated{Actor: "ops", Why: "a test"}), "either one caller or all")
 			r.declare("returns")
-			require.Equal(t, StepRepeat, r.status().NextStep())
+			require.Equal(t, recovery.Repeat, r.status().NextStep())
 			doubt := r.submit(another())
 			r.declare("")
 			r.declare("")
@@ -218,14 +221,14 @@ func TestNewOrdersDuringARecovery(t *testing.T) {
 				WHERE action = 'recovery.repeated' AND actor = 'ops' AND reason IN ('a test (caller returns)', 'a test (all callers)')`))
 			r.submit(another())
 			require.Equal(t, 1, r.status().Unfinished, "the new order is not counted")
-			require.Equal(t, StepWait, r.status().NextStep())
+			require.Equal(t, recovery.Wait, r.status().NextStep())
 			r.drain()
-			require.Equal(t, StepResolve, r.status().NextStep())
-			require.NoError(t, r.box.Settle(t.Context(), Settlement{IntentID: doubt, Verdict: VerdictTryAgain, Actor: "ops", Why: "portal"}))
+			require.Equal(t, recovery.Resolve, r.status().NextStep())
+			require.NoError(t, settleWithoutKey(t.Context(), r.box, settle.Settlement{IntentID: doubt, Verdict: settle.TryAgain, Actor: "ops", Why: "portal"}))
 			r.drain()
-			require.Equal(t, StepReconcile, r.status().NextStep())
-			r.must(r.box.EndRecovery(t.Context(), "ops", "a test"))
-			require.Equal(t, StepNone, r.status().NextStep())
+			require.Equal(t, recovery.Reconcile, r.status().NextStep())
+			r.must(recoveries(r.box).End(t.Context(), "ops", "a test"))
+			require.Equal(t, recovery.Nothing, r.status().NextStep())
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -238,7 +241,7 @@ func TestNewOrdersDuringARecovery(t *testing.T) {
 // TestUSPSSearchKnowsTheKeyGenerations ties the adapter's spelling of a key's generations to the outbox's.
 func TestUSPSSearchKnowsTheKeyGenerations(t *testing.T) {
 	t.Parallel()
-	bench := simbench.New(t, simbench.Config{Mode: simserver.Lookup, Secret: "secret", Now: time.Now, Purchase: simbench.PostTo("/usps/labels/v3/label")},
+	bench := simbench.New(t, simbench.Config{Mode: simulator.Lookup, Secret: "secret", Now: time.Now, Purchase: simbench.PostTo("/usps/labels/v3/label")},
 		simbench.Shipment("USPS_GROUND_ADVANTAGE"), func(baseURL string) carrier.Carrier {
 			a, err := usps.New(usps.Config{
 				Name: "usps", BaseURL: baseURL + "/usps", Account: "1000405525", Currency: "USD", Capabilities: byLookup, Now: time.Now,
@@ -269,7 +272,7 @@ func TestLostVoidsWithoutLookups(t *testing.T) {
 		"blind": blind, "reprinting": {Search: reprints}, "tracking": {Search: &carrier.Search{}},
 		"by_key": {Key: keyed.Key, Lookup: &carrier.Lookup{ByKey: true}, Search: reprints},
 	})
-	var toVoid []Intent
+	var toVoid []query.Intent
 	for _, account := range []string{"blind", "by_key", "reprinting", "tracking"} {
 		toVoid = append(toVoid, r.order(version(submission(), 1, account)))
 		r.order(version(submission(), 1, account))
@@ -284,7 +287,7 @@ func TestLostVoidsWithoutLookups(t *testing.T) {
 	require.Zero(t, r.sellers["by_key"].searches, "a search would use up a reprint")
 	status := r.status()
 	require.False(t, status.Settled())
-	require.Equal(t, []UncheckedVoids{
+	require.Equal(t, []recovery.UncheckedVoids{
 		{Carrier: "blind", Labels: 2, Latest: []string{"T2", "T1"}},
 		{Carrier: "by_key", Labels: 2, Latest: []string{"T4", "T3"}},
 		{Carrier: "tracking", Labels: 1, Latest: []string{"T8"}},

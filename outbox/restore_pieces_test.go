@@ -6,22 +6,26 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"waybill/outbox/accept"
 	"waybill/outbox/internal/dispatch/policy"
+	"waybill/outbox/machine"
+	"waybill/outbox/purchase"
+	"waybill/outbox/recovery"
 )
 
 func TestRecoveryOfOverlappingShipments(t *testing.T) {
 	t.Parallel()
 	s := submission()
 	three, second := ofParcels(s, 1, 3, 1), ofParcels(s, 2, 1, 1)
-	notBoughtOver := func(lost, other Submission) func(*testing.T, *restoreRig) {
+	notBoughtOver := func(lost, other accept.Submission) func(*testing.T, *restoreRig) {
 		return func(t *testing.T, r *restoreRig) {
 			t.Helper()
 			r.backUp()
 			r.order(lost)
 			r.restore()
-			require.Equal(t, EndSuperseded, r.order(other).End)
-			require.Equal(t, []RecoveryProblem{{Kind: UnclaimedLabel, Parcel: lost.Parcel, Carrier: "sim", TrackingNo: "T1"}}, r.status().Problems)
-			require.Equal(t, Purchased, r.order(lost).State)
+			require.Equal(t, machine.EndSuperseded, r.order(other).End)
+			require.Equal(t, []recovery.Problem{{Kind: recovery.Unclaimed, Parcel: lost.Parcel, Carrier: "sim", TrackingNo: "T1"}}, r.status().Problems)
+			require.Equal(t, machine.Purchased, r.order(lost).State)
 			r.requireLedger(1, "T1")
 			require.True(t, r.status().Settled())
 		}
@@ -35,7 +39,7 @@ func TestRecoveryOfOverlappingShipments(t *testing.T) {
 			r.backUp()
 			r.order(three)
 			r.restore()
-			require.Equal(t, Purchased, r.order(ofParcels(s, 4, 1, 1)).State)
+			require.Equal(t, machine.Purchased, r.order(ofParcels(s, 4, 1, 1)).State)
 			require.Empty(t, r.status().Problems)
 			require.Zero(t, r.count(`SELECT count(*) FROM recovery_checks`))
 			r.order(three)
@@ -46,9 +50,9 @@ func TestRecoveryOfOverlappingShipments(t *testing.T) {
 			r.order(three)
 			r.restore()
 			r.order(second)
-			r.must(r.box.EndRecovery(t.Context(), "ops", "a test"))
-			require.Equal(t, EndSuperseded, r.order(ofParcels(s, 3, 1, 1)).End)
-			require.Equal(t, Purchased, r.order(three).State)
+			r.must(recoveries(r.box).End(t.Context(), "ops", "a test"))
+			require.Equal(t, machine.EndSuperseded, r.order(ofParcels(s, 3, 1, 1)).End)
+			require.Equal(t, machine.Purchased, r.order(three).State)
 			r.requireLedger(1, "T1")
 			id := r.order(ofParcels(s, 4, 1, 1)).ID
 			require.Zero(t, r.count(`SELECT count(*) FROM recovery_intents WHERE intent_id = $1`, id), "a claimed label delays no order")
@@ -59,8 +63,8 @@ func TestRecoveryOfOverlappingShipments(t *testing.T) {
 			r.void(r.order(three))
 			r.order(regrouped)
 			r.restore()
-			require.Equal(t, Purchased, r.order(regrouped).State)
-			require.Equal(t, Purchased, r.order(three).State)
+			require.Equal(t, machine.Purchased, r.order(regrouped).State)
+			require.Equal(t, machine.Purchased, r.order(three).State)
 			r.requireLedger(2, "T2")
 			require.True(t, r.status().Settled())
 		},
@@ -71,7 +75,7 @@ func TestRecoveryOfOverlappingShipments(t *testing.T) {
 			r.order(regrouped)
 			r.restore()
 			r.order(regrouped)
-			require.Equal(t, EndSuperseded, r.order(three).End)
+			require.Equal(t, machine.EndSuperseded, r.order(three).End)
 			r.requireLedger(1, "T1")
 		},
 	} {
@@ -86,7 +90,7 @@ func TestRecoveryOfOverlappingShipments(t *testing.T) {
 func TestRecoveryWaitsForTheOrdersOwnAccounts(t *testing.T) {
 	t.Parallel()
 	s := submission()
-	for name, c := range map[string]struct{ lost, repeated Submission }{
+	for name, c := range map[string]struct{ lost, repeated accept.Submission }{
 		"AnOverlappingShipment": {ofParcels(s, 1, 3, 1), ofParcels(s, 2, 1, 1)},
 		"ALaterVersion":         {version(s, 2, "sim"), version(s, 1, "sim")},
 		"AtAFallback":           {version(s, 2, "sim"), version(s, 1, "b", "sim")},
@@ -108,7 +112,7 @@ func TestRecoveryWaitsForTheOrdersOwnAccounts(t *testing.T) {
 			r.exec(`UPDATE recovery_checks SET expires_at = expires_at - interval '1 hour'`)
 			r.sellers["sim"].findErr = nil
 			r.drain()
-			require.Equal(t, EndSuperseded, r.intent(id).End)
+			require.Equal(t, machine.EndSuperseded, r.intent(id).End)
 			r.requireLedger(1, "T1")
 		})
 	}
@@ -119,11 +123,11 @@ func TestOverlapChecksYieldAtOtherAccounts(t *testing.T) {
 	r := setupRestore(t, nil)
 	r.backUp()
 	r.restore()
-	accounts := map[string]Account{}
+	accounts := map[string]purchase.Account{}
 	for name, s := range r.sellers {
-		accounts[name] = Account{Carrier: s, Timeout: time.Second}
+		accounts[name] = purchase.Account{Carrier: s, Timeout: time.Second}
 	}
-	accounts["b"] = Account{Carrier: r.sellers["b"], Timeout: time.Second, RequestsPerMinute: 1}
+	accounts["b"] = purchase.Account{Carrier: r.sellers["b"], Timeout: time.Second, RequestsPerMinute: 1}
 	r.use(accounts)
 	r.checker = r.box.NewChecker(accounts)
 	r.submit(ofParcels(submission(), 2, 1, 1))

@@ -11,13 +11,15 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/accept"
+	"waybill/outbox/machine"
 )
 
 var restoreSeeds = flag.Int("restore.seeds", 16, "number of random histories that TestRestoreAtAnyPoint plays")
 
 // request is something that a caller did, and does again after the restore.
 type request struct {
-	order Submission
+	order accept.Submission
 
 	// fate says how the order ended. A void is a request of its own.
 	fate    fate
@@ -147,7 +149,7 @@ func TestRestoreAtAnyPoint(t *testing.T) {
 			for _, q := range repeats {
 				got := r.intent(r.submit(q.order))
 				require.True(t, got.State.Final(), "%s is %s", q.order.Key, got.State)
-				require.Equal(t, q.fate == sold, got.State == Purchased, "%s is %s", q.order.Key, got.State)
+				require.Equal(t, q.fate == sold, got.State == machine.Purchased, "%s is %s", q.order.Key, got.State)
 			}
 			status := r.status()
 			require.Zero(t, status.Unfinished+status.InReview+status.Checks+status.Bought)

@@ -7,6 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/machine"
+	"waybill/outbox/purchase"
 )
 
 // repeatAtBlindAccount loses an order that the named account has sold, and repeats it at an account that can only search.
@@ -15,7 +17,7 @@ func repeatAtBlindAccount(t *testing.T, seller string) (*restoreRig, *searchBund
 	t.Helper()
 	r := setupRestore(t, map[string]carrier.Capabilities{"sim": {Search: &carrier.Search{Reprints: true}}})
 	b := &searchBundle{testBundle: r.testBundle}
-	b.searcher = r.box.NewSearcher(map[string]Account{"sim": {Carrier: r.sellers["sim"], Timeout: time.Second}})
+	b.searcher = r.box.NewSearcher(map[string]purchase.Account{"sim": {Carrier: r.sellers["sim"], Timeout: time.Second}})
 	first := submission()
 	r.backUp()
 	if seller != "" {
@@ -34,7 +36,7 @@ func TestASearchDoesNotWaitForOtherAccounts(t *testing.T) {
 	t.Run("ItsMatchIsDelivered", func(t *testing.T) {
 		t.Parallel()
 		r, b := repeatAtBlindAccount(t, "sim")
-		require.Equal(t, Purchased, b.step().State)
+		require.Equal(t, machine.Purchased, b.step().State)
 		require.Positive(t, r.count(`SELECT count(*) FROM recovery_checks WHERE result IS NULL`))
 		require.Len(t, r.ledger.labels, 1)
 	})
@@ -42,10 +44,10 @@ func TestASearchDoesNotWaitForOtherAccounts(t *testing.T) {
 		t.Parallel()
 		r, b := repeatAtBlindAccount(t, "")
 		for range 6 {
-			require.Equal(t, SettledByLookup, b.step().SettledBy)
+			require.Equal(t, machine.SettledByLookup, b.step().SettledBy)
 		}
 		r.drain()
-		require.Equal(t, SettledByPerson, b.step().SettledBy)
+		require.Equal(t, machine.SettledByPerson, b.step().SettledBy)
 		require.Empty(t, r.ledger.labels)
 	})
 	t.Run("AnotherAccountHasTheLabel", func(t *testing.T) {
@@ -56,7 +58,7 @@ func TestASearchDoesNotWaitForOtherAccounts(t *testing.T) {
 		require.Nil(t, b.step().NextSearch)
 		r.drain()
 		got := b.intent()
-		require.Equal(t, []any{Purchased, "b"}, []any{got.State, got.Carrier})
+		require.Equal(t, []any{machine.Purchased, "b"}, []any{got.State, got.Carrier})
 		require.Len(t, r.ledger.labels, 1)
 	})
 }

@@ -8,10 +8,13 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/accept"
+	"waybill/outbox/machine"
+	"waybill/outbox/settle"
 )
 
 // skippingLast returns an order whose last alternative the API has skipped.
-func skippingLast(first Submission, choices ...string) Submission {
+func skippingLast(first accept.Submission, choices ...string) accept.Submission {
 	s := version(first, 1, choices...)
 	s.Fallbacks.Choices[len(choices)-2].Skip = []string{"unsuitable_shipment", "unsuitable_billing"}[len(choices)%2]
 	return s
@@ -54,17 +57,17 @@ func TestRestoreFromBeforeAlternativesWereSkipped(t *testing.T) {
 				r.restore()
 
 				got := r.order(skippingLast(first, choices...))
-				require.Equal(t, review, got.SettledBy == SettledByPerson)
+				require.Equal(t, review, got.SettledBy == machine.SettledByPerson)
 				if review {
-					verdict := Settlement{IntentID: got.ID, Verdict: VerdictTryAgain, Actor: "ops", Why: "portal"}
+					verdict := settle.Settlement{IntentID: got.ID, Verdict: settle.TryAgain, Actor: "ops", Why: "portal"}
 					if lost {
-						verdict.Verdict, verdict.Account, verdict.Label = VerdictBought, strings.ToUpper(seller), &r.ledger.labels[0].Label
+						verdict.Verdict, verdict.Account, verdict.Label = settle.Bought, strings.ToUpper(seller), &r.ledger.labels[0].Label
 					}
-					require.NoError(t, r.box.Settle(t.Context(), verdict))
+					require.NoError(t, settleWithoutKey(t.Context(), r.box, verdict))
 					r.drain()
 					got = r.intent(got.ID)
 				}
-				require.Equal(t, Purchased, got.State)
+				require.Equal(t, machine.Purchased, got.State)
 				require.Equal(t, seller, got.Carrier)
 				r.requireLedger(1, "T1")
 			})
@@ -83,7 +86,7 @@ func TestRecoveryNeverBuysASkippedAlternative(t *testing.T) {
 			r.upgradeNow()
 			r.restore()
 			r.refuse(s, 2)
-			require.Equal(t, Rejected, r.order(s).State)
+			require.Equal(t, machine.Rejected, r.order(s).State)
 			r.requireLedger(0)
 		})
 	}
@@ -95,7 +98,7 @@ func TestALaterRestoreIgnoresSkippedAlternatives(t *testing.T) {
 	r.upgradeNow()
 	r.backUp()
 	r.restore()
-	require.Equal(t, Purchased, r.order(skippingLast(submission(), "sim", "blind")).State)
+	require.Equal(t, machine.Purchased, r.order(skippingLast(submission(), "sim", "blind")).State)
 	r.requireLedger(1, "T1")
 }
 

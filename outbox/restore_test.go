@@ -8,6 +8,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/accept"
+	"waybill/outbox/machine"
+	"waybill/outbox/recovery"
+	"waybill/outbox/settle"
 )
 
 func TestRecoveryOfVersions(t *testing.T) {
@@ -20,9 +24,9 @@ func TestRecoveryOfVersions(t *testing.T) {
 			r.fail(v1)
 			r.order(v2)
 			r.restore()
-			require.Equal(t, EndSuperseded, r.order(v1).End)
-			require.Equal(t, []RecoveryProblem{{Kind: UnclaimedLabel, Parcel: v2.Parcel, Carrier: "b", TrackingNo: "T1"}}, r.status().Problems)
-			require.Equal(t, Purchased, r.order(v2).State)
+			require.Equal(t, machine.EndSuperseded, r.order(v1).End)
+			require.Equal(t, []recovery.Problem{{Kind: recovery.Unclaimed, Parcel: v2.Parcel, Carrier: "b", TrackingNo: "T1"}}, r.status().Problems)
+			require.Equal(t, machine.Purchased, r.order(v2).State)
 			r.requireLedger(1, "T1")
 			require.Contains(t, string(r.accept(v1).Body), `"reason":"superseded"`)
 			status := r.status()
@@ -36,15 +40,15 @@ func TestRecoveryOfVersions(t *testing.T) {
 			r.order(v3)
 			r.restore()
 			r.order(v1)
-			_, err := r.box.EndRecovery(t.Context(), "ops", "a test")
+			_, err := recoveries(r.box).End(t.Context(), "ops", "a test")
 			require.NoError(t, err)
-			for s, want := range map[*Submission]bool{&v2: false, &v3: true} {
-				lost, err := r.box.MayBeLost(t.Context(), s.Parcel)
+			for s, want := range map[*accept.Submission]bool{&v2: false, &v3: true} {
+				lost, err := r.box.Orders.MayBeLost(t.Context(), accept.Submission{Parcel: s.Parcel})
 				require.NoError(t, err)
 				require.Equal(t, want, lost)
 			}
-			require.NoError(t, r.box.MayOrder(t.Context(), v3.CallerID, v3.Parcel))
-			require.Equal(t, EndSuperseded, r.order(v2).End)
+			require.NoError(t, r.box.Orders.MayOrder(t.Context(), accept.Submission{CallerID: v3.CallerID, Parcel: v3.Parcel}))
+			require.Equal(t, machine.EndSuperseded, r.order(v2).End)
 			r.order(v3)
 			r.requireLedger(1, "T1")
 		},
@@ -54,7 +58,7 @@ func TestRecoveryOfVersions(t *testing.T) {
 			r.order(version(first, 2, "b"))
 			r.restore()
 			r.order(v1)
-			require.Equal(t, []RecoveryProblem{{Kind: UnclaimedLabel, Parcel: v2.Parcel, Carrier: "b", TrackingNo: "T2"}}, r.status().Problems)
+			require.Equal(t, []recovery.Problem{{Kind: recovery.Unclaimed, Parcel: v2.Parcel, Carrier: "b", TrackingNo: "T2"}}, r.status().Problems)
 		},
 		"ARemovedAccountMayHaveTheMissingVersion": func(t *testing.T, r *restoreRig) {
 			r.exec(`
@@ -68,7 +72,7 @@ func TestRecoveryOfVersions(t *testing.T) {
 			r.order(v3)
 			r.requireLedger(2, "T1", "T2")
 			status := r.status()
-			require.Equal(t, []RecoveryProblem{{Kind: UncheckedVersion, Parcel: v2.Parcel, Carrier: "gone"}}, status.Problems)
+			require.Equal(t, []recovery.Problem{{Kind: recovery.Unchecked, Parcel: v2.Parcel, Carrier: "gone"}}, status.Problems)
 			require.Equal(t, []string{"gone"}, status.Removed)
 		},
 		"OnlyTheLatestIsRepeated": func(t *testing.T, r *restoreRig) {
@@ -77,7 +81,7 @@ func TestRecoveryOfVersions(t *testing.T) {
 			r.order(v2)
 			r.order(v3)
 			r.restore()
-			require.Equal(t, Purchased, r.order(v3).State)
+			require.Equal(t, machine.Purchased, r.order(v3).State)
 			r.requireLedger(3, "T3")
 			require.True(t, r.status().Settled())
 		},
@@ -104,7 +108,7 @@ func TestRecoveryOfVersions(t *testing.T) {
 			r.order(v1)
 			r.restore()
 			r.order(v2)
-			require.Equal(t, UnclaimedLabel, r.status().Problems[0].Kind)
+			require.Equal(t, recovery.Unclaimed, r.status().Problems[0].Kind)
 			r.order(v1)
 			r.requireLedger(2, "T2")
 		},
@@ -115,7 +119,7 @@ func TestRecoveryOfVersions(t *testing.T) {
 			r.order(v2)
 			r.restore()
 			r.exec(`DELETE FROM webhook_deliveries`)
-			require.Equal(t, Purchased, r.order(v1).State)
+			require.Equal(t, machine.Purchased, r.order(v1).State)
 			require.Len(t, r.announced(endpoint), 2, "purchased and voided")
 			r.order(v2)
 			r.requireLedger(2, "T2")
@@ -152,7 +156,7 @@ func TestRecoveryOfVersions(t *testing.T) {
 			}
 			r.order(version(first, 5, "b"))
 			r.restore()
-			require.Equal(t, Purchased, r.order(v1).State)
+			require.Equal(t, machine.Purchased, r.order(v1).State)
 			r.order(version(first, 5, "b"))
 			r.requireLedger(2, "T1")
 			require.Equal(t, 1, r.count(`SELECT count(*) FROM audit_log WHERE actor = 'waybill' AND action = 'intent.void'`))
@@ -168,7 +172,7 @@ func TestRecoveryOfVersions(t *testing.T) {
 			r.requireLedger(0)
 			r.exec(`UPDATE recovery_checks SET expires_at = now()`)
 			r.drain()
-			require.Equal(t, Purchased, r.intent(id).State)
+			require.Equal(t, machine.Purchased, r.intent(id).State)
 			require.Zero(t, r.count(`SELECT count(*) FROM recovery_checks`))
 		},
 		"ProtectionOutlastsTheRecovery": func(t *testing.T, r *restoreRig) {
@@ -177,8 +181,8 @@ func TestRecoveryOfVersions(t *testing.T) {
 			r.order(version(first, 2, "sim"))
 			r.restore()
 			r.order(v1)
-			r.must(r.box.EndRecovery(t.Context(), "ops", "a test"))
-			require.Equal(t, Purchased, r.order(version(first, 2, "sim")).State)
+			r.must(recoveries(r.box).End(t.Context(), "ops", "a test"))
+			require.Equal(t, machine.Purchased, r.order(version(first, 2, "sim")).State)
 			r.requireLedger(1, "T1")
 		},
 		"AnEarlierVersionAfterTheRecoveryBuysNothing": func(t *testing.T, r *restoreRig) {
@@ -187,16 +191,16 @@ func TestRecoveryOfVersions(t *testing.T) {
 			r.order(v2)
 			r.restore()
 			r.order(v2)
-			r.must(r.box.EndRecovery(t.Context(), "ops", "a test"))
-			require.Equal(t, EndSuperseded, r.order(v1).End)
+			r.must(recoveries(r.box).End(t.Context(), "ops", "a test"))
+			require.Equal(t, machine.EndSuperseded, r.order(v1).End)
 			r.requireLedger(1, "T1")
-			require.ErrorIs(t, r.box.MayOrder(t.Context(), v1.CallerID, version(first, 4).Parcel), ErrVersionConflict)
+			require.ErrorIs(t, r.box.Orders.MayOrder(t.Context(), accept.Submission{CallerID: v1.CallerID, Parcel: version(first, 4).Parcel}), accept.ErrVersionConflict)
 		},
 		"AnotherCallerCannotSupersede": func(t *testing.T, r *restoreRig) {
 			r.submit(v1)
 			r.backUp()
 			r.restore()
-			require.ErrorIs(t, r.box.MayOrder(t.Context(), "returns", v2.Parcel), ErrVersionConflict)
+			require.ErrorIs(t, r.box.Orders.MayOrder(t.Context(), accept.Submission{CallerID: "returns", Parcel: v2.Parcel}), accept.ErrVersionConflict)
 		},
 		"ALapsedOrderIsOnlyLookedUp": func(t *testing.T, r *restoreRig) {
 			paid, unpaid := v1, version(submission(), 1, "sim")
@@ -204,8 +208,8 @@ func TestRecoveryOfVersions(t *testing.T) {
 			r.order(paid)
 			r.restore()
 			paid.BuyBy, unpaid.BuyBy = time.Now().Add(-time.Hour), time.Now().Add(-time.Hour)
-			require.Equal(t, Purchased, r.order(paid).State)
-			require.Equal(t, EndExpired, r.order(unpaid).End)
+			require.Equal(t, machine.Purchased, r.order(paid).State)
+			require.Equal(t, machine.EndExpired, r.order(unpaid).End)
 			r.requireLedger(1, "T1")
 		},
 		"AParkedVersionDoesNotHoldTheNext": func(t *testing.T, r *restoreRig) {
@@ -213,8 +217,8 @@ func TestRecoveryOfVersions(t *testing.T) {
 			r.restore()
 			r.pause("sim")
 			parked := r.order(v1)
-			require.Equal(t, Purchased, r.order(v2).State)
-			require.Equal(t, EndSuperseded, r.intent(parked.ID).End)
+			require.Equal(t, machine.Purchased, r.order(v2).State)
+			require.Equal(t, machine.EndSuperseded, r.intent(parked.ID).End)
 			r.requireLedger(1, "T1")
 		},
 		"AParkedOrderIsLookedUpAtAPausedAccount": func(t *testing.T, r *restoreRig) {
@@ -226,7 +230,7 @@ func TestRecoveryOfVersions(t *testing.T) {
 			r.pause("sim")
 			r.restore()
 			r.drain()
-			require.Equal(t, Purchased, r.intent(id).State)
+			require.Equal(t, machine.Purchased, r.intent(id).State)
 			r.requireLedger(1, "T1")
 		},
 	} {
@@ -247,7 +251,7 @@ func TestRecoveryWithoutLookups(t *testing.T) {
 			r.fail(version(first, 1, "key"))
 			r.order(version(first, 2, "b"))
 			r.restore()
-			require.Equal(t, SettledByPerson, r.order(version(first, 1, "key")).SettledBy)
+			require.Equal(t, machine.SettledByPerson, r.order(version(first, 1, "key")).SettledBy)
 			r.requireLedger(1, "T1")
 		},
 		"TwoLiveLabelsAreReported": func(t *testing.T, r *restoreRig) {
@@ -257,7 +261,7 @@ func TestRecoveryWithoutLookups(t *testing.T) {
 			r.restore()
 			r.order(version(first, 1, "key"))
 			r.order(version(first, 2, "key"))
-			require.Equal(t, []RecoveryProblem{{Kind: TwoLiveLabels, Parcel: first.Parcel, Carrier: "key", TrackingNo: "T2"}}, r.status().Problems)
+			require.Equal(t, []recovery.Problem{{Kind: recovery.Duplicate, Parcel: first.Parcel, Carrier: "key", TrackingNo: "T2"}}, r.status().Problems)
 		},
 		"ASettledLabelVoidsTheExtraOne": func(t *testing.T, r *restoreRig) {
 			r.backUp()
@@ -267,8 +271,8 @@ func TestRecoveryWithoutLookups(t *testing.T) {
 			r.order(version(first, 1, "sim"))
 			doubt := r.order(version(first, 2, "blind"))
 			require.Equal(t, 1, r.status().InReview)
-			require.NoError(t, r.box.Settle(t.Context(), Settlement{
-				IntentID: doubt.ID, Verdict: VerdictBought, Account: "BLIND", Label: &r.ledger.labels[0].Label, Actor: "ops", Why: "portal",
+			require.NoError(t, settleWithoutKey(t.Context(), r.box, settle.Settlement{
+				IntentID: doubt.ID, Verdict: settle.Bought, Account: "BLIND", Label: &r.ledger.labels[0].Label, Actor: "ops", Why: "portal",
 			}))
 			r.drain()
 			r.requireLedger(2, "T1")
@@ -283,9 +287,9 @@ func TestRecoveryWithoutLookups(t *testing.T) {
 			}
 			require.Equal(t, "earlier_version", r.waiting(id).Reason)
 			r.requireLedger(0)
-			require.NoError(t, r.box.Settle(t.Context(), Settlement{IntentID: doubt.ID, Verdict: VerdictTryAgain, Actor: "ops", Why: "portal"}))
+			require.NoError(t, settleWithoutKey(t.Context(), r.box, settle.Settlement{IntentID: doubt.ID, Verdict: settle.TryAgain, Actor: "ops", Why: "portal"}))
 			r.drain()
-			require.Equal(t, EndSuperseded, r.intent(doubt.ID).End)
+			require.Equal(t, machine.EndSuperseded, r.intent(doubt.ID).End)
 			r.requireLedger(1, "T1")
 		},
 		"AnUncheckedVersionIsReported": func(t *testing.T, r *restoreRig) {
@@ -295,7 +299,7 @@ func TestRecoveryWithoutLookups(t *testing.T) {
 			r.restore()
 			r.order(replacing(version(first, 3, "sim")))
 			r.requireLedger(3, "T1", "T2", "T3")
-			require.Equal(t, []RecoveryProblem{{Kind: UncheckedVersion, Parcel: version(first, 2).Parcel, Carrier: "blind"}}, r.status().Problems)
+			require.Equal(t, []recovery.Problem{{Kind: recovery.Unchecked, Parcel: version(first, 2).Parcel, Carrier: "blind"}}, r.status().Problems)
 		},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -313,15 +317,15 @@ func TestRecoveryOfFailover(t *testing.T) {
 		// refused counts the choices that rejected the lost order. It is -1 if the order is new.
 		refused int
 		carrier string
-		state   State
+		state   machine.State
 	}{
-		"First":               {[]string{"sim", "b"}, 0, "sim", Purchased},
-		"Last":                {[]string{"sim", "b", "c"}, 2, "c", Purchased},
-		"AnotherService":      {[]string{"sim", "b", "sim/express"}, 2, "sim", Purchased},
-		"AfterABlindChoice":   {[]string{"blind", "sim"}, 1, "sim", Purchased},
-		"NewOrder":            {[]string{"sim", "sim/express", "b"}, -1, "sim", Purchased},
-		"BlindIsLookedAtLast": {[]string{"sim", "blind", "b"}, 1, "blind", InDoubt},
-		"KeyAloneIsNoProof":   {[]string{"key", "sim"}, 0, "key", InDoubt},
+		"First":               {[]string{"sim", "b"}, 0, "sim", machine.Purchased},
+		"Last":                {[]string{"sim", "b", "c"}, 2, "c", machine.Purchased},
+		"AnotherService":      {[]string{"sim", "b", "sim/express"}, 2, "sim", machine.Purchased},
+		"AfterABlindChoice":   {[]string{"blind", "sim"}, 1, "sim", machine.Purchased},
+		"NewOrder":            {[]string{"sim", "sim/express", "b"}, -1, "sim", machine.Purchased},
+		"BlindIsLookedAtLast": {[]string{"sim", "blind", "b"}, 1, "blind", machine.InDoubt},
+		"KeyAloneIsNoProof":   {[]string{"key", "sim"}, 0, "key", machine.InDoubt},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -338,7 +342,7 @@ func TestRecoveryOfFailover(t *testing.T) {
 			require.Equal(t, tt.state, got.State)
 			require.Equal(t, tt.carrier, got.Carrier)
 			r.requireLedger(1, "T1")
-			if tt.state == Purchased {
+			if tt.state == machine.Purchased {
 				require.Equal(t, r.ledger.labels[0].Service, r.label(s.CallerID, got.LabelID).Service)
 			}
 			if tt.refused < 0 {
@@ -357,7 +361,7 @@ func TestLastHeartbeatCorrectsLostSince(t *testing.T) {
 	require.NoError(t, b.box.CheckCommits(t.Context()))
 	_, id := b.accepted()
 	b.workUntilSettled(id)
-	require.Equal(t, SettledByPerson, b.row(id).SettledBy, "the carrier may have forgotten the key")
+	require.Equal(t, machine.SettledByPerson, b.row(id).SettledBy, "the carrier may have forgotten the key")
 	require.Zero(t, b.carrier.callCount())
 }
 
@@ -394,5 +398,5 @@ func TestCancelBeforeAWorkerHasSeenTheRestore(t *testing.T) {
 	r.exec(`INSERT INTO database_lineage (identity) VALUES ('another cluster')`)
 	intent, err := r.box.Cancel(t.Context(), first.CallerID, id, "")
 	require.NoError(t, err)
-	require.Equal(t, Pending, intent.State)
+	require.Equal(t, machine.Pending, intent.State)
 }

@@ -2,11 +2,15 @@ package outbox
 
 import (
 	"testing"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/accept"
+	"waybill/outbox/machine"
+	"waybill/outbox/query"
+	"waybill/outbox/settle"
 )
 
 // setupSearchedRestore adds the blind accounts "x" and "y", whose searches print a label again.
@@ -19,16 +23,16 @@ func setupSearchedRestore(t *testing.T, shipAnyway ...string) *restoreRig {
 }
 
 // loseAtX submits an order whose first call sells the label T1 at "x", where searches do not show it.
-func (r *restoreRig) loseAtX(choices ...string) (Submission, uuid.UUID) {
+func (r *restoreRig) loseAtX(choices ...string) (accept.Submission, uuid.UUID) {
 	r.sellers["x"].loses, r.sellers["x"].hidden = 1, true
 	s := version(submission(), 1, choices...)
 	id := r.submit(s)
 	r.round()
-	require.Equal(r.t, InDoubt, r.intent(id).State)
+	require.Equal(r.t, machine.InDoubt, r.intent(id).State)
 	return s, id
 }
 
-func (r *restoreRig) trackingNo(i Intent) string {
+func (r *restoreRig) trackingNo(i query.Intent) string {
 	r.t.Helper()
 	label, err := r.box.AnyLabel(r.t.Context(), i.LabelID)
 	require.NoError(r.t, err, "the intent is %s: %s", i.State, i.LastReason)
@@ -63,7 +67,7 @@ func TestRestoreNeverDeliversTheLabelThatWasGivenUp(t *testing.T) {
 				if tt.delivered {
 					require.Equal(t, "T2", r.trackingNo(repeated))
 				} else {
-					require.Equal(t, []any{SettledByPerson, "lookup_found_several"}, []any{repeated.SettledBy, repeated.LastReason})
+					require.Equal(t, []any{machine.SettledByPerson, "lookup_found_several"}, []any{repeated.SettledBy, repeated.LastReason})
 				}
 				require.Len(t, r.ledger.labels, 2)
 			})
@@ -81,18 +85,18 @@ func TestRestoreFindsTheLabelOfALostSettlement(t *testing.T) {
 			r.ledger.labels = nil // The call has sold nothing.
 			r.drain()
 			inReview := r.intent(id)
-			require.Equal(t, SettledByPerson, inReview.SettledBy)
+			require.Equal(t, machine.SettledByPerson, inReview.SettledBy)
 			r.backUp()
 
-			tryAgain := Settlement{IntentID: id, Verdict: VerdictTryAgain, Actor: "ops", Why: "not in the portal"}
-			require.NoError(t, r.box.Settle(t.Context(), tryAgain))
+			tryAgain := settle.Settlement{IntentID: id, Verdict: settle.TryAgain, Actor: "ops", Why: "not in the portal"}
+			require.NoError(t, settleWithoutKey(t.Context(), r.box, tryAgain))
 			r.refuse(s, map[string]int{"y": 1, "b": 2}[seller])
 			r.drain()
 			require.Equal(t, seller, r.ledger.labels[0].account)
 
 			r.sellers["x"].hidden = false
 			r.restore()
-			require.ErrorIs(t, r.box.Settle(t.Context(), tryAgain), ErrNotSettleable, "the other accounts have not been asked yet")
+			require.ErrorIs(t, settleWithoutKey(t.Context(), r.box, tryAgain), settle.ErrNotSettleable, "the other accounts have not been asked yet")
 			r.drain()
 			require.Equal(t, "T1", r.trackingNo(r.intent(id)))
 			r.requireLedger(1, "T1")
@@ -111,10 +115,10 @@ func TestRestoreReturnsAnUnchangedDoubtToReview(t *testing.T) {
 	r.drain()
 
 	after := r.intent(id)
-	require.Equal(t, []any{SettledByPerson, "x"}, []any{after.SettledBy, after.Carrier})
+	require.Equal(t, []any{machine.SettledByPerson, "x"}, []any{after.SettledBy, after.Carrier})
 	require.Len(t, r.ledger.labels, 1)
-	stale := Settlement{IntentID: id, Verdict: VerdictTryAgain, Attempts: before.Attempts, Actor: "ops", Why: "checked before the restore"}
-	require.ErrorIs(t, r.box.Settle(t.Context(), stale), ErrNotSettleable)
+	stale := settle.Settlement{IntentID: id, Verdict: settle.TryAgain, Attempts: before.Attempts, Actor: "ops", Why: "checked before the restore"}
+	require.ErrorIs(t, settleWithoutKey(t.Context(), r.box, stale), settle.ErrNotSettleable)
 }
 
 func TestRestoreSearchesEachBlindChoice(t *testing.T) {

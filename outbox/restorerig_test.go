@@ -11,16 +11,23 @@ import (
 	"sync"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/rivertype"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/outbox/internal/jobs"
-	"waybill/outbox/internal/query"
+	"waybill/outbox/accept"
+	"waybill/outbox/jobs"
+	"waybill/outbox/machine"
+	"waybill/outbox/purchase"
+	"waybill/outbox/query"
+	"waybill/outbox/recovery"
+	"waybill/outbox/revise"
+	"waybill/outbox/search"
+	"waybill/outbox/void"
 )
 
 // ledger is what all accounts of a restore test have sold. It outlives the database.
@@ -137,9 +144,9 @@ type restoreRig struct {
 
 	ledger   *ledger
 	sellers  map[string]*seller
-	voider   *Voider
-	checker  *Checker
-	searcher *Searcher
+	voider   *void.Voider
+	checker  *recovery.Checker
+	searcher *search.Searcher
 	savedAt  time.Time
 	saved    map[string]string
 }
@@ -150,11 +157,11 @@ func setupRestore(t *testing.T, accounts map[string]carrier.Capabilities) *resto
 	r := &restoreRig{testBundle: setup(t, blind), ledger: &ledger{refused: map[string]bool{}}, sellers: map[string]*seller{}}
 	all := map[string]carrier.Capabilities{"sim": byLookup, "b": both}
 	maps.Copy(all, accounts)
-	configured := map[string]Account{}
+	configured := map[string]purchase.Account{}
 	for name, caps := range all {
 		caps.Void = true
 		r.sellers[name] = &seller{ledger: r.ledger, name: name, caps: caps}
-		configured[name] = Account{Carrier: r.sellers[name], Timeout: time.Second}
+		configured[name] = purchase.Account{Carrier: r.sellers[name], Timeout: time.Second}
 	}
 	r.use(configured)
 	r.voider, r.checker = r.box.NewVoider(configured), r.box.NewChecker(configured)
@@ -163,11 +170,11 @@ func setupRestore(t *testing.T, accounts map[string]carrier.Capabilities) *resto
 
 // search makes the rig work searches, and the named accounts ship anyway.
 func (r *restoreRig) search(shipAnyway ...string) {
-	accounts := map[string]Account{}
+	accounts := map[string]purchase.Account{}
 	for name, s := range r.sellers {
-		account := Account{Carrier: s, Timeout: time.Second}
+		account := purchase.Account{Carrier: s, Timeout: time.Second}
 		if slices.Contains(shipAnyway, name) {
-			account.ShipAnyway = ShipAnyway{After: time.Minute, DailyLimitCents: 10000}
+			account.ShipAnyway = machine.ShipAnyway{After: time.Minute, DailyLimitCents: 10000}
 		}
 		accounts[name] = account
 	}
@@ -203,7 +210,7 @@ func (r *restoreRig) restore() {
 		}
 		return tx.SendBatch(r.t.Context(), batch).Close()
 	}))
-	require.NoError(r.t, r.box.BeginRecovery(r.t.Context(), Recovery{LostSince: r.savedAt, Actor: "ops", Why: "a test", CheckLabels: 100}))
+	require.NoError(r.t, recoveries(r.box).Begin(r.t.Context(), recovery.Restore{LostSince: r.savedAt, Actor: "ops", Why: "a test", CheckLabels: 100}))
 }
 
 // round lets an hour pass for lookups, and works every job once. It reports whether there was one.
@@ -218,7 +225,7 @@ func (r *restoreRig) round() bool {
 		r.exec(`
 			UPDATE intent_searches SET began_at = began_at - (next_at - now()), next_at = now() WHERE next_at > now();
 			UPDATE idempotency_keys SET created_at = created_at - interval '1 hour' WHERE expires_at IS NULL`)
-		r.must(r.box.RequeueOrphans(ctx))
+		r.must(requeueOrphans(ctx, r.box))
 		require.NoError(r.t, r.box.EnqueueSearches(ctx))
 	}
 	advanced := r.must(r.box.AdvanceRecovery(ctx))
@@ -228,13 +235,13 @@ func (r *restoreRig) round() bool {
 	require.NoError(r.t, err)
 	for _, job := range queued {
 		switch job.Kind {
-		case BuyLabel{}.Kind():
+		case jobs.BuyLabel{}.Kind():
 			err = workQueued(r.t, job, r.buyer.Work)
-		case VoidLabel{}.Kind():
+		case jobs.VoidLabel{}.Kind():
 			err = workQueued(r.t, job, r.voider.Work)
 		case jobs.CheckLabel{}.Kind():
 			err = workQueued(r.t, job, r.checker.Work)
-		case SearchLabel{}.Kind():
+		case jobs.SearchLabel{}.Kind():
 			err = workQueued(r.t, job, r.searcher.Work)
 		default:
 			r.t.Fatalf("unexpected job %s", job.Kind)
@@ -271,7 +278,7 @@ func (r *restoreRig) drain() {
 }
 
 // version returns the order of one version of the parcel of first. Each choice is "account" or "account/service".
-func version(first Submission, n int32, choices ...string) Submission {
+func version(first accept.Submission, n int32, choices ...string) accept.Submission {
 	s := first
 	s.Parcel.LabelVersion, s.Key, s.Fallbacks = n, fmt.Sprintf("%s:%d", first.Key, n), nil
 	for i, choice := range choices {
@@ -284,28 +291,28 @@ func version(first Submission, n int32, choices ...string) Submission {
 			s.Carrier, s.Shipment = account, ship
 			continue
 		}
-		s.Fallbacks = &Fallbacks{Choices: append(slices.Clone(cmp.Or(s.Fallbacks, &Fallbacks{}).Choices), Choice{Carrier: account, Shipment: ship})}
+		s.Fallbacks = &accept.Fallbacks{Choices: append(slices.Clone(cmp.Or(s.Fallbacks, &accept.Fallbacks{}).Choices), accept.Choice{Carrier: account, Shipment: ship})}
 	}
 	return withBody(s, s.Key)
 }
 
-func replacing(s Submission) Submission {
+func replacing(s accept.Submission) accept.Submission {
 	s.VoidPrevious = true
 	return s
 }
 
 // submit accepts an order as the API would.
-func (r *restoreRig) submit(s Submission) uuid.UUID {
+func (r *restoreRig) submit(s accept.Submission) uuid.UUID {
 	r.t.Helper()
-	if a, err := r.box.Lookup(r.t.Context(), s.CallerID, s.Key, &s.Fingerprint); err == nil && a.Kind != NoSuchKey {
+	if a, err := r.box.Orders.Lookup(r.t.Context(), s); err == nil && a.Kind != accept.NoSuchKey {
 		return a.IntentID
 	}
-	require.NoError(r.t, r.box.MayOrder(r.t.Context(), s.CallerID, s.Parcel))
+	require.NoError(r.t, r.box.Orders.MayOrder(r.t.Context(), accept.Submission{CallerID: s.CallerID, Parcel: s.Parcel}))
 	return r.accept(s).IntentID
 }
 
 // order submits an order and works until it has ended.
-func (r *restoreRig) order(s Submission) Intent {
+func (r *restoreRig) order(s accept.Submission) query.Intent {
 	r.t.Helper()
 	id := r.submit(s)
 	r.drain()
@@ -313,23 +320,23 @@ func (r *restoreRig) order(s Submission) Intent {
 }
 
 // refuse makes the first n choices of an order reject it.
-func (r *restoreRig) refuse(s Submission, n int) {
-	for _, c := range append([]Choice{{Carrier: s.Carrier, Shipment: s.Shipment}}, cmp.Or(s.Fallbacks, &Fallbacks{}).Choices...)[:n] {
+func (r *restoreRig) refuse(s accept.Submission, n int) {
+	for _, c := range append([]accept.Choice{{Carrier: s.Carrier, Shipment: s.Shipment}}, cmp.Or(s.Fallbacks, &accept.Fallbacks{}).Choices...)[:n] {
 		r.ledger.refused[c.Carrier+" "+referenceOf(s)+" "+c.Shipment.Service] = true
 	}
 }
 
 // fail orders a version that its only choice rejects, but would sell the next time.
-func (r *restoreRig) fail(s Submission) {
+func (r *restoreRig) fail(s accept.Submission) {
 	r.t.Helper()
 	r.refuse(s, 1)
-	require.Equal(r.t, Rejected, r.order(s).State)
+	require.Equal(r.t, machine.Rejected, r.order(s).State)
 	clear(r.ledger.refused)
 }
 
-func (r *restoreRig) void(i Intent) {
+func (r *restoreRig) void(i query.Intent) {
 	r.t.Helper()
-	_, err := r.box.Revise(r.t.Context(), i.CallerID, i.LabelID, Change{Void: true}, nil)
+	_, err := r.box.Revisions.Revise(r.t.Context(), i.CallerID, i.LabelID, revise.Change{Void: true}, nil)
 	require.NoError(r.t, err)
 	r.drain()
 }
@@ -344,11 +351,11 @@ func (r *restoreRig) requireLedger(charges int, live ...string) {
 		"labels whose void state differs from the carrier's")
 }
 
-func (r *restoreRig) status() RecoveryStatus {
+func (r *restoreRig) status() recovery.Status {
 	r.t.Helper()
-	status, err := r.box.RecoveryStatus(r.t.Context())
+	status, err := recoveries(r.box).Status(r.t.Context())
 	require.NoError(r.t, err)
 	return status
 }
 
-func referenceOf(s Submission) string { return query.Reference(s.Parcel) }
+func referenceOf(s accept.Submission) string { return query.Reference(s.Parcel) }

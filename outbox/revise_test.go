@@ -4,17 +4,20 @@ import (
 	"cmp"
 	"context"
 	"testing"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 	"pgregory.net/rapid"
 
-	"waybill/outbox/internal/revise"
+	"waybill/outbox/accept"
+	"waybill/outbox/problem"
+	"waybill/outbox/query"
+	"waybill/outbox/revise"
 )
 
 // bought is a label of a new order.
-func (b *testBundle) bought() (s Submission, label Label) {
+func (b *testBundle) bought() (s accept.Submission, label query.Label) {
 	b.t.Helper()
 	s, id := b.accepted()
 	require.NoError(b.t, b.work(id))
@@ -23,7 +26,7 @@ func (b *testBundle) bought() (s Submission, label Label) {
 	return s, b.label(s.CallerID, intent.LabelID)
 }
 
-func (b *testBundle) label(callerID string, id uuid.UUID) Label {
+func (b *testBundle) label(callerID string, id uuid.UUID) query.Label {
 	b.t.Helper()
 	label, err := b.box.Label(b.t.Context(), callerID, id)
 	require.NoError(b.t, err)
@@ -38,9 +41,9 @@ func TestRevise(t *testing.T) {
 		b := setup(t, keyed)
 		s, was := b.bought()
 		saved := b.accept(s)
-		now, err := b.box.Revise(t.Context(), s.CallerID, was.ID, Change{Held: new(true), WeightG: new(int64(7))}, nil)
+		now, err := b.box.Revisions.Revise(t.Context(), s.CallerID, was.ID, revise.Change{Held: new(true), WeightG: new(int64(7))}, nil)
 		require.NoError(t, err)
-		was.Held, was.WeightG, was.Revision, was.Standing.Obstacles = true, 7, FirstRevision+1, "held"
+		was.Held, was.WeightG, was.Revision, was.Standing.Obstacles = true, 7, query.FirstRevision+1, "held"
 		require.Equal(t, was, now)
 		require.Equal(t, was, b.label(s.CallerID, was.ID))
 		require.Equal(t, saved, b.accept(s))
@@ -52,8 +55,8 @@ func TestRevise(t *testing.T) {
 		t.Parallel()
 		b := setup(t, keyed)
 		s, was := b.bought()
-		_, err := b.box.Revise(t.Context(), "returns", was.ID, Change{Held: new(true)}, nil)
-		require.ErrorIs(t, err, ErrNotFound)
+		_, err := b.box.Revisions.Revise(t.Context(), "returns", was.ID, revise.Change{Held: new(true)}, nil)
+		require.ErrorIs(t, err, problem.ErrNotFound)
 		require.Equal(t, was, b.label(s.CallerID, was.ID))
 	})
 
@@ -66,13 +69,13 @@ func TestRevise(t *testing.T) {
 		require.NoError(t, b.box.txn.InTx(t.Context(), "test", func(ctx context.Context, tx pgx.Tx) error {
 			_, err := tx.Exec(ctx, `UPDATE labels SET note = 'first', revision = 2 WHERE label_id = $1`, was.ID)
 			go func() {
-				_, err := b.box.Revise(t.Context(), s.CallerID, was.ID, Change{Note: new("second")}, Condition{1})
+				_, err := b.box.Revisions.Revise(t.Context(), s.CallerID, was.ID, revise.Change{Note: new("second")}, revise.Condition{1})
 				late <- err
 			}()
 			b.awaitLock()
 			return err
 		}))
-		require.ErrorIs(t, <-late, ErrRevised)
+		require.ErrorIs(t, <-late, revise.ErrRevised)
 		require.Equal(t, "first", b.label(s.CallerID, was.ID).Note)
 	})
 
@@ -81,15 +84,15 @@ func TestRevise(t *testing.T) {
 		t.Parallel()
 		b := setup(t, keyed)
 		s, was := b.bought()
-		r := revise.Transaction{CallerID: s.CallerID, ID: was.ID, Change: Change{Note: new("mine")}, When: Condition{1}}
+		r := revise.Transaction{CallerID: s.CallerID, ID: was.ID, Change: revise.Change{Note: new("mine")}, When: revise.Condition{1}}
 		require.NoError(t, b.box.txn.InTx(t.Context(), "test", r.Run))
 		require.NoError(t, b.box.txn.InTx(t.Context(), "test", r.Run))
 		require.NoError(t, r.Refusal, "run again, it recognises its own")
 		require.EqualValues(t, 2, r.Label.Revision)
-		_, err := b.box.Revise(t.Context(), s.CallerID, was.ID, Change{Note: new("theirs")}, nil)
+		_, err := b.box.Revisions.Revise(t.Context(), s.CallerID, was.ID, revise.Change{Note: new("theirs")}, nil)
 		require.NoError(t, err)
 		require.NoError(t, b.box.txn.InTx(t.Context(), "test", r.Run))
-		require.ErrorIs(t, r.Refusal, ErrUnavailable)
+		require.ErrorIs(t, r.Refusal, problem.ErrUnavailable)
 		require.Equal(t, "theirs", b.label(s.CallerID, was.ID).Note)
 	})
 }
@@ -117,20 +120,20 @@ func TestAFloodOfChangesIsItsCallersOwn(t *testing.T) {
 	changes := make(chan error, 2*b.db.Config().MaxConns)
 	for range cap(changes) {
 		go func() {
-			_, err := b.box.Revise(flood, s.CallerID, contested.ID, Change{Held: new(true)}, nil)
+			_, err := b.box.Revisions.Revise(flood, s.CallerID, contested.ID, revise.Change{Held: new(true)}, nil)
 			changes <- err
 		}()
 	}
 	own := int(b.box.changes.Limit()) - 1
 	b.awaitLocks(func(waiting int) bool { return waiting == own })
-	_, err = b.box.Revise(t.Context(), other.CallerID, intent.LabelID, Change{Held: new(true)}, nil)
+	_, err = b.box.Revisions.Revise(t.Context(), other.CallerID, intent.LabelID, revise.Change{Held: new(true)}, nil)
 	require.NoError(t, err)
 	b.accepted()
 
 	hangUp()
 	for range cap(changes) - own {
 		err := <-changes
-		require.ErrorIs(t, err, ErrUnavailable, "who hangs up waits no longer")
+		require.ErrorIs(t, err, problem.ErrUnavailable, "who hangs up waits no longer")
 		require.ErrorIs(t, err, context.Canceled)
 	}
 	letGo()
@@ -146,27 +149,27 @@ func TestReviseProperty(t *testing.T) {
 	b := setup(t, keyed)
 	rapid.Check(t, func(t *rapid.T) {
 		s, label := b.bought()
-		history := []Label{{}, label} // by revision
+		history := []query.Label{{}, label} // by revision
 		for range rapid.IntRange(1, 8).Draw(t, "writes") {
-			var change Change
+			var change revise.Change
 			if rapid.Bool().Draw(t, "hold") {
 				change.Held = new(rapid.Bool().Draw(t, "held"))
 			}
 			if rapid.Bool().Draw(t, "write") {
 				change.Note = new(rapid.SampledFrom([]string{"", "a", "b"}).Draw(t, "note"))
 			}
-			var when Condition
+			var when revise.Condition
 			if rapid.Bool().Draw(t, "conditional") {
-				when = Condition{rapid.Int64Range(-1, int64(len(history))).Draw(t, "revision")}
+				when = revise.Condition{rapid.Int64Range(-1, int64(len(history))).Draw(t, "revision")}
 			}
 			now := history[len(history)-1]
 			wanted := now
 			wanted.Held, wanted.Note = *cmp.Or(change.Held, &now.Held), *cmp.Or(change.Note, &now.Note)
 			wanted.Standing.Obstacles = map[bool]string{true: "held"}[wanted.Held]
-			got, err := b.box.Revise(context.Background(), s.CallerID, label.ID, change, when)
+			got, err := b.box.Revisions.Revise(context.Background(), s.CallerID, label.ID, change, when)
 			switch {
 			case when != nil && when[0] != now.Revision && (wanted != now || when[0] < 1 || when[0] > now.Revision):
-				require.ErrorIs(t, err, ErrRevised)
+				require.ErrorIs(t, err, revise.ErrRevised)
 				require.Equal(t, now, got)
 				continue
 			case wanted != now:

@@ -8,8 +8,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/outbox/internal/accountstate"
-	"waybill/outbox/internal/machine"
+	"waybill/outbox/accept"
+	"waybill/outbox/accountstate"
+	"waybill/outbox/machine"
+	"waybill/outbox/purchase"
+	"waybill/outbox/query"
+	"waybill/outbox/settle"
 )
 
 // setupRisk returns an order that has not been sent yet, at an account whose searches and lookups lag.
@@ -17,7 +21,7 @@ func setupRisk(t *testing.T, caps carrier.Capabilities) *searchBundle {
 	t.Helper()
 	b := setupSearch(t, carrier.Search{})
 	b.carrier.caps, b.carrier.hidden, b.carrier.risked = canVoid(caps), true, 1
-	b.use(map[string]Account{"sim": {Carrier: b.carrier, Timeout: 20 * time.Second}})
+	b.use(map[string]purchase.Account{"sim": {Carrier: b.carrier, Timeout: 20 * time.Second}})
 	return b
 }
 
@@ -57,18 +61,18 @@ func (b *searchBundle) requestReview() {
 }
 
 // replace cancels the order, buys the next version, and lets a worker notice.
-func (b *searchBundle) replace(next Submission) {
+func (b *searchBundle) replace(next accept.Submission) {
 	b.t.Helper()
-	require.ErrorIs(b.t, b.box.MayOrderSubmission(b.t.Context(), next), ErrVersionConflict)
+	require.ErrorIs(b.t, b.box.Orders.MayOrder(b.t.Context(), next), accept.ErrVersionConflict)
 	b.cancel(b.id)
 	require.NoError(b.t, b.box.EnqueueSearches(b.t.Context()))
 	require.False(b.t, b.intent().State.Final(), "a cancellation alone accepts no risk")
-	require.NoError(b.t, b.box.MayOrderSubmission(b.t.Context(), next))
+	require.NoError(b.t, b.box.Orders.MayOrder(b.t.Context(), next))
 	a := b.accept(next)
-	require.Equal(b.t, Accepted, a.Kind)
+	require.Equal(b.t, accept.Accepted, a.Kind)
 	require.Empty(b.t, b.waiting(a.IntentID).Reason)
 	require.NoError(b.t, b.work(a.IntentID))
-	require.Equal(b.t, Purchased, b.testBundle.intent(a.IntentID).State)
+	require.Equal(b.t, machine.Purchased, b.testBundle.intent(a.IntentID).State)
 	require.NoError(b.t, b.box.EnqueueSearches(b.t.Context()))
 }
 
@@ -90,7 +94,7 @@ func (b *searchBundle) requireFirstVoided() {
 	require.NoError(b.t, b.voidLatest())
 	require.Len(b.t, b.carrier.voids, 1)
 	require.Equal(b.t, first.ID, b.carrier.voids[0].LabelID)
-	delivered, _, err := b.box.Labels(b.t.Context(), b.order.CallerID, LabelFilter{}, Page{Limit: 10})
+	delivered, _, err := b.box.Labels(b.t.Context(), b.order.CallerID, query.LabelFilter{}, query.Page{Limit: 10})
 	require.NoError(b.t, err)
 	require.Len(b.t, delivered, 1)
 	require.NotEqual(b.t, first.TrackingNo, delivered[0].TrackingNo)
@@ -100,10 +104,10 @@ func (b *searchBundle) requireFirstVoided() {
 var exits = map[string]func(*searchBundle){
 	"Replaced": func(b *searchBundle) {
 		b.replace(version(b.order, 2))
-		require.Equal(b.t, EndCancelled, b.intent().End)
+		require.Equal(b.t, machine.EndCancelled, b.intent().End)
 	},
 	"TryAgain": func(b *searchBundle) {
-		require.NoError(b.t, b.verdict(VerdictTryAgain, 0))
+		require.NoError(b.t, b.verdict(settle.TryAgain, 0))
 		require.NoError(b.t, b.work(b.id))
 	},
 }
@@ -147,7 +151,7 @@ func TestRiskedLabelIsVoided(t *testing.T) {
 func TestRiskedLabelIsListedIfItMayBeInUse(t *testing.T) {
 	t.Parallel()
 	for name, leave := range map[string]func(*searchBundle){
-		"GiveUp": func(b *searchBundle) { require.NoError(b.t, b.verdict(VerdictGiveUp, 0)) },
+		"GiveUp": func(b *searchBundle) { require.NoError(b.t, b.verdict(settle.GiveUp, 0)) },
 		"KnownToTheOperator": func(b *searchBundle) {
 			b.carrier.hidden = false
 			b.step()
@@ -184,7 +188,7 @@ func TestRiskedCallOfARemovedAccountIsPursuedFor90Days(t *testing.T) {
 	t.Parallel()
 	b := setupRisk(t, carrier.Capabilities{})
 	b.loseResponse()
-	require.NoError(t, b.verdict(VerdictGiveUp, 0))
+	require.NoError(t, b.verdict(settle.GiveUp, 0))
 	b.searcher = b.box.NewSearcher(nil)
 	b.exec(`UPDATE risked_calls SET risked_at = now() - interval '91 days'`)
 	b.pursue()
@@ -204,7 +208,7 @@ func TestRiskedByPeopleLeavesTheDailyLimit(t *testing.T) {
 			b.exec(`UPDATE risked_calls SET risked_at = now() + interval '1 hour'`) // Midnight may pass during the test.
 			b.order, b.id = b.accepted()
 			b.loseResponse()
-			require.Equal(t, Pending, b.searchAMinute().State)
+			require.Equal(t, machine.Pending, b.searchAMinute().State)
 			require.EqualValues(t, 1200, b.risk().RiskedCents)
 		})
 	}
@@ -221,7 +225,7 @@ func TestRiskKeepsItsReservedPrice(t *testing.T) {
 		"TryAgain": {exits["TryAgain"], 0}, // An operator has found the call unsold.
 		"ShippedAnyway": {func(b *searchBundle) {
 			b.shipAnyway(2000)
-			require.Equal(b.t, Pending, b.searchAMinute().State)
+			require.Equal(b.t, machine.Pending, b.searchAMinute().State)
 			require.Equal(b.t, reserved, b.charged())
 			require.NoError(b.t, b.work(b.id))
 		}, reserved},
@@ -247,7 +251,7 @@ func TestALargeSpendLimitDoesNotPreventShippingAnyway(t *testing.T) {
 	b.limitSpend(1_000_000)
 	b.loseResponse()
 	b.shipAnyway(2000)
-	require.Equal(t, Pending, b.searchAMinute().State)
+	require.Equal(t, machine.Pending, b.searchAMinute().State)
 }
 
 // charged returns how much of the spend limit is used.
@@ -272,7 +276,7 @@ func TestReplacedOrderEndsWithProofIfItCan(t *testing.T) {
 				b.carrier.hidden = false
 				require.NoError(t, b.work(b.id))
 			}
-			require.Equal(t, EndCancelled, b.intent().End)
+			require.Equal(t, machine.EndCancelled, b.intent().End)
 			require.Zero(t, b.count(`SELECT count(*) FROM risked_calls`))
 			b.requireFirstVoided()
 		})
@@ -286,7 +290,7 @@ func TestReplacedOrderStaysInReviewIfALabelWasShown(t *testing.T) {
 	b.carrier.hidden, b.carrier.searchErr = false, fmt.Errorf("scanned: %w", carrier.ErrInconclusive)
 	b.step()
 	b.replace(version(b.order, 2))
-	require.Equal(t, SettledByPerson, b.intent().SettledBy)
+	require.Equal(t, machine.SettledByPerson, b.intent().SettledBy)
 }
 
 func TestReplacedOrderAndARestore(t *testing.T) {
@@ -300,12 +304,12 @@ func TestReplacedOrderAndARestore(t *testing.T) {
 		b.exec(`UPDATE recoveries SET ended_at = now(), ended_by = 'ops', ended_why = 'done'`)
 		require.NoError(t, b.work(b.id))
 		next := version(b.order, 2)
-		require.ErrorIs(t, b.box.MayOrderSubmission(t.Context(), next), ErrVersionConflict)
+		require.ErrorIs(t, b.box.Orders.MayOrder(t.Context(), next), accept.ErrVersionConflict)
 		id := b.accept(next).IntentID
 		require.Error(t, b.work(id))
 		require.Equal(t, "earlier_version", b.waiting(id).Reason)
 		require.NoError(t, b.box.EnqueueSearches(t.Context()))
-		require.Equal(t, InDoubt, b.intent().State)
+		require.Equal(t, machine.InDoubt, b.intent().State)
 		require.Equal(t, 1, b.carrier.callCount())
 	})
 	t.Run("NewDuringTheRecovery", func(t *testing.T) {
@@ -344,5 +348,5 @@ func TestReplacedShipmentMayBeSplit(t *testing.T) {
 	b.id = b.accept(ofParcels(s, 1, 3, 1)).IntentID
 	b.loseResponse()
 	b.replace(ofParcels(s, 2, 1, 2))
-	require.Equal(t, EndCancelled, b.intent().End)
+	require.Equal(t, machine.EndCancelled, b.intent().End)
 }

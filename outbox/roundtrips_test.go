@@ -7,15 +7,18 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/rivertype"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/internal/platform/notify"
+	"waybill/internal/notify"
+	"waybill/outbox/jobs"
+	"waybill/outbox/machine"
+	"waybill/outbox/query"
 	"waybill/test/testdb"
 )
 
@@ -100,13 +103,13 @@ func TestRoundTripsOfOneOrder(t *testing.T) {
 func (b *testBundle) pack(done func(step string)) {
 	b.t.Helper()
 	ctx, s := b.t.Context(), submission()
-	s.Priority = PriorityHigh
+	s.Priority = query.PriorityHigh
 	answer := b.accept(s)
 	b.box.txn.Notifier.Wait()
 	done("accept, and notify")
 
-	job := &river.Job[BuyLabel]{JobRow: &rivertype.JobRow{Attempt: 1}, Args: BuyLabel{IntentID: answer.IntentID, Carrier: "sim"}}
-	require.NoError(b.t, b.box.FetchJobs(ctx, SharedQueue, 100, func(int) ([]*rivertype.JobRow, error) {
+	job := &river.Job[jobs.BuyLabel]{JobRow: &rivertype.JobRow{Attempt: 1}, Args: jobs.BuyLabel{IntentID: answer.IntentID, Carrier: "sim"}}
+	require.NoError(b.t, b.box.FetchJobs(ctx, jobs.SharedQueue, 100, func(int) ([]*rivertype.JobRow, error) {
 		return []*rivertype.JobRow{job.JobRow}, b.db.QueryRow(ctx, `UPDATE river_job SET attempt = 1 RETURNING id, priority`).Scan(&job.ID, &job.Priority)
 	}))
 	done("fetch")
@@ -116,11 +119,11 @@ func (b *testBundle) pack(done func(step string)) {
 	b.box.txn.Notifier.Wait()
 	done("complete, and notify")
 
-	answer, err := b.box.Wait(ctx, answer)
+	answer, err := b.box.Waiter.Wait(ctx, answer)
 	require.NoError(b.t, err)
 	done("read the result")
 
-	doc, _, err := b.box.Download(ctx, s.CallerID, answer.LabelID, 1)
+	doc, _, err := b.box.Documents.Label(ctx, s.CallerID, answer.LabelID, 1)
 	require.NoError(b.t, err)
 	require.NotEmpty(b.t, doc.Content)
 	done("download")
@@ -153,6 +156,6 @@ func TestAnOrderDoesNotDependOnItsNotification(t *testing.T) {
 	close(fail)
 	b.box.txn.Notifier.Wait()
 	for _, id := range ids {
-		require.Equal(t, row{State: Pending, KeyState: "started", Jobs: 1}, b.row(id))
+		require.Equal(t, row{State: machine.Pending, KeyState: "started", Jobs: 1}, b.row(id))
 	}
 }

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/rivertype"
 	"github.com/stretchr/testify/require"
@@ -15,6 +15,15 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 
 	"waybill/carrier"
+	"waybill/outbox/accept"
+	"waybill/outbox/jobs"
+	"waybill/outbox/machine"
+	"waybill/outbox/purchase"
+	"waybill/outbox/query"
+	"waybill/outbox/recovery"
+	"waybill/outbox/search"
+	"waybill/outbox/settle"
+	"waybill/outbox/void"
 	"waybill/test/testdb"
 )
 
@@ -64,9 +73,9 @@ type searchBundle struct {
 	*testBundle
 
 	carrier  *searchable
-	searcher *Searcher
-	voider   *Voider
-	order    Submission
+	searcher *search.Searcher
+	voider   *void.Voider
+	order    accept.Submission
 	id       uuid.UUID
 }
 
@@ -79,7 +88,7 @@ func setupSearch(t *testing.T, caps carrier.Search, replies ...reply) *searchBun
 	t.Helper()
 	b := &searchBundle{testBundle: setup(t, carrier.Capabilities{Void: true, Search: &caps})}
 	b.carrier = &searchable{fakeCarrier: b.testBundle.carrier}
-	accounts := map[string]Account{"sim": {Carrier: b.carrier, Timeout: 20 * time.Second}}
+	accounts := map[string]purchase.Account{"sim": {Carrier: b.carrier, Timeout: 20 * time.Second}}
 	b.use(accounts)
 	b.searcher, b.voider = b.box.NewSearcher(accounts), b.box.NewVoider(accounts)
 	b.exec(`INSERT INTO callers (caller_id) VALUES ('fulfilment')`)
@@ -96,12 +105,12 @@ func setupSearch(t *testing.T, caps carrier.Search, replies ...reply) *searchBun
 
 func (b *searchBundle) runSearch() {
 	b.t.Helper()
-	job := &river.Job[SearchLabel]{JobRow: &rivertype.JobRow{}, Args: SearchLabel{IntentID: b.id, Carrier: "sim"}}
+	job := &river.Job[jobs.SearchLabel]{JobRow: &rivertype.JobRow{}, Args: jobs.SearchLabel{IntentID: b.id, Carrier: "sim"}}
 	require.NoError(b.t, b.searcher.Work(b.t.Context(), job))
 }
 
 // step moves the clock to the search's next step and runs it.
-func (b *searchBundle) step() Intent {
+func (b *searchBundle) step() query.Intent {
 	b.t.Helper()
 	b.exec(`DELETE FROM river_job`)
 	b.exec(`UPDATE intent_searches SET began_at = began_at - (next_at - now()), next_at = now() WHERE next_at > now()`)
@@ -109,16 +118,16 @@ func (b *searchBundle) step() Intent {
 	return b.intent()
 }
 
-func (b *searchBundle) intent() Intent {
+func (b *searchBundle) intent() query.Intent {
 	b.t.Helper()
 	intent, err := b.box.AnyIntent(b.t.Context(), b.id)
 	require.NoError(b.t, err)
 	return intent
 }
 
-func (b *searchBundle) discarded() []Label {
+func (b *searchBundle) discarded() []query.Label {
 	b.t.Helper()
-	labels, _, err := b.box.AllDiscardedLabels(b.t.Context(), LabelFilter{}, Page{Limit: 10})
+	labels, _, err := b.box.AllDiscardedLabels(b.t.Context(), query.LabelFilter{}, query.Page{Limit: 10})
 	require.NoError(b.t, err)
 	return labels
 }
@@ -127,7 +136,7 @@ func (b *searchBundle) discarded() []Label {
 func (b *searchBundle) voidLatest() error {
 	b.t.Helper()
 	id := testdb.Value[uuid.UUID](b.t, b.db, `SELECT label_id FROM labels WHERE void_state = 'requested'`)
-	return b.voider.Work(b.t.Context(), &river.Job[VoidLabel]{JobRow: &rivertype.JobRow{Attempt: 1}, Args: VoidLabel{LabelID: id, Carrier: "sim"}})
+	return b.voider.Work(b.t.Context(), &river.Job[jobs.VoidLabel]{JobRow: &rivertype.JobRow{Attempt: 1}, Args: jobs.VoidLabel{LabelID: id, Carrier: "sim"}})
 }
 
 func (b *searchBundle) events() []string {
@@ -135,25 +144,25 @@ func (b *searchBundle) events() []string {
 	return testdb.Value[[]string](b.t, b.db, `SELECT ARRAY(SELECT type FROM webhook_deliveries ORDER BY event_id)`)
 }
 
-func (b *searchBundle) verdict(v Verdict, attempts int) error {
-	return b.box.Settle(b.t.Context(), Settlement{IntentID: b.id, Verdict: v, Attempts: attempts, Actor: "ops", Why: "checked"})
+func (b *searchBundle) verdict(v settle.Verdict, attempts int) error {
+	return settleWithoutKey(b.t.Context(), b.box, settle.Settlement{IntentID: b.id, Verdict: v, Attempts: attempts, Actor: "ops", Why: "checked"})
 }
 
 func TestSearchDeliversTheOriginalLabel(t *testing.T) {
 	t.Parallel()
 	b := setupSearch(t, carrier.Search{Reprints: true}, soldButLost())
-	require.Equal(t, SettledByLookup, b.intent().SettledBy)
+	require.Equal(t, machine.SettledByLookup, b.intent().SettledBy)
 	require.Equal(t, 1, b.count(`SELECT count(*) FROM river_job WHERE kind = 'search_label'`))
 	require.Zero(t, b.count(`SELECT count(*) FROM river_job WHERE kind = 'buy_label'`))
 
 	intent := b.step()
-	require.Equal(t, Purchased, intent.State)
+	require.Equal(t, machine.Purchased, intent.State)
 	require.Nil(t, intent.NextSearch)
 	label, err := b.box.AnyLabel(t.Context(), intent.LabelID)
 	require.NoError(t, err)
 	require.True(t, label.CostUnknown)
 	require.Equal(t, "ground", label.Service)
-	doc, err := b.box.Document(t.Context(), b.order.CallerID, label.ID)
+	doc, _, err := b.box.Documents.Label(t.Context(), b.order.CallerID, label.ID, 1)
 	require.NoError(t, err)
 	require.Equal(t, "%PDF for "+intent.Reference, string(doc.Content))
 	require.Equal(t, 1, b.carrier.callCount())
@@ -168,7 +177,7 @@ func TestSearchBeginsAfterACrash(t *testing.T) {
 	b.expireLease(b.id)
 	require.NoError(t, b.work(b.id))
 	require.NoError(t, b.work(b.id), "a repeated job changes nothing")
-	require.Equal(t, Purchased, b.step().State)
+	require.Equal(t, machine.Purchased, b.step().State)
 	require.Equal(t, 1, b.carrier.callCount())
 }
 
@@ -183,14 +192,14 @@ func TestSearchMissesNeverAllowAPurchase(t *testing.T) {
 			t.Parallel()
 			b := setupSearch(t, carrier.Search{Replace: true}, soldButLost())
 			b.carrier.hidden, b.carrier.findErr = true, fail
-			var settlers []Settler
+			var settlers []machine.Settler
 			for intent := b.intent(); intent.NextSearch != nil && len(settlers) < 20; {
 				intent = b.step()
 				require.NoError(t, b.work(b.id))
 				settlers = append(settlers, intent.SettledBy)
 			}
 			require.Len(t, settlers, 10)
-			require.Equal(t, []Settler{SettledByLookup, SettledByLookup, SettledByLookup, SettledByPerson}, settlers[:4])
+			require.Equal(t, []machine.Settler{machine.SettledByLookup, machine.SettledByLookup, machine.SettledByLookup, machine.SettledByPerson}, settlers[:4])
 			require.Equal(t, "searches_spent", b.intent().LastReason)
 			require.Equal(t, 10, b.count(`SELECT count(*) FROM carrier_calls WHERE kind = 'find'`))
 			require.Equal(t, 1, b.carrier.callCount())
@@ -209,7 +218,7 @@ func TestSearchGoesOnDuringManualReview(t *testing.T) {
 		b.step()
 	}
 	b.carrier.hidden = false
-	require.Equal(t, Purchased, b.step().State)
+	require.Equal(t, machine.Purchased, b.step().State)
 	require.Equal(t, []string{"intent.in_doubt", "intent.purchased"}, b.events())
 }
 
@@ -224,7 +233,7 @@ func TestSearchKeepsToItsSchedule(t *testing.T) {
 	b.runSearch()
 	require.Equal(t, 6, b.count(`SELECT count(*) FROM carrier_calls WHERE kind = 'find'`), "an early job does nothing")
 	jobs := func() int {
-		_, err := b.box.RequeueOrphans(t.Context())
+		_, err := requeueOrphans(t.Context(), b.box)
 		require.NoError(t, errors.Join(err, b.box.EnqueueSearches(t.Context())))
 		return b.count(`SELECT count(*) FROM river_job`)
 	}
@@ -241,9 +250,9 @@ func TestOperatorSettlesDuringASearch(t *testing.T) {
 		b := setupSearch(t, carrier.Search{Reprints: true}, neverSold())
 		intent := b.step()
 		require.True(t, intent.Settleable)
-		require.NoError(t, b.verdict(VerdictTryAgain, intent.Attempts), "a miss does not outdate the verdict")
+		require.NoError(t, b.verdict(settle.TryAgain, intent.Attempts), "a miss does not outdate the verdict")
 		require.NoError(t, b.work(b.id))
-		require.Equal(t, Purchased, b.step().State)
+		require.Equal(t, machine.Purchased, b.step().State)
 		require.Zero(t, b.count(`SELECT count(*) FROM intent_searches WHERE next_at IS NOT NULL`))
 	})
 	t.Run("AMatchOutdatesTheVerdict", func(t *testing.T) {
@@ -251,26 +260,26 @@ func TestOperatorSettlesDuringASearch(t *testing.T) {
 		b := setupSearch(t, carrier.Search{}, soldButLost())
 		seen := b.intent().Attempts
 		b.step()
-		require.ErrorIs(t, b.verdict(VerdictTryAgain, seen), ErrNotSettleable)
+		require.ErrorIs(t, b.verdict(settle.TryAgain, seen), settle.ErrNotSettleable)
 	})
 	t.Run("AMatchAfterGivingUpIsLogged", func(t *testing.T) {
 		t.Parallel()
 		b := setupSearch(t, carrier.Search{Reprints: true}, soldButLost())
 		core, logs := observer.New(zap.WarnLevel)
 		logging := setupOn(t, b.db, b.testBundle.carrier, func(c *Config) { c.Logger = zap.New(core) })
-		b.searcher = logging.box.NewSearcher(map[string]Account{"sim": {Carrier: b.carrier, Timeout: time.Minute}})
-		b.carrier.onSearch = func() { require.NoError(t, b.verdict(VerdictGiveUp, 0)) }
-		require.Equal(t, Failed, b.step().State)
+		b.searcher = logging.box.NewSearcher(map[string]purchase.Account{"sim": {Carrier: b.carrier, Timeout: time.Minute}})
+		b.carrier.onSearch = func() { require.NoError(t, b.verdict(settle.GiveUp, 0)) }
+		require.Equal(t, machine.Failed, b.step().State)
 		require.Equal(t, 1, logs.FilterMessageSnippet("found a label after").Len())
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM carrier_calls WHERE reason = 'too_late' AND tracking_no <> ''`))
 	})
 	t.Run("AMatchStopsTheRetry", func(t *testing.T) {
 		t.Parallel()
 		b := setupSearch(t, carrier.Search{Reprints: true}, soldButLost())
-		b.carrier.onSearch = func() { require.NoError(t, b.verdict(VerdictTryAgain, 0)) }
+		b.carrier.onSearch = func() { require.NoError(t, b.verdict(settle.TryAgain, 0)) }
 		b.step()
 		require.NoError(t, b.work(b.id))
-		require.Equal(t, SettledByPerson, b.intent().SettledBy)
+		require.Equal(t, machine.SettledByPerson, b.intent().SettledBy)
 		require.Equal(t, 1, b.carrier.callCount())
 	})
 }
@@ -281,28 +290,28 @@ func TestSearchReplacesOnlyAfterAConfirmedVoid(t *testing.T) {
 	b.carrier.voidAnswers = []carrier.VoidResult{{State: carrier.VoidUnknown}}
 	b.step()
 	first := b.discarded()[0]
-	require.Equal(t, EndReason("response_lost"), first.Discarded)
-	require.ErrorIs(t, b.box.Settle(t.Context(), Settlement{
-		IntentID: b.id, Verdict: VerdictBought, Account: "SIM-1", Label: &b.carrier.sold[b.intent().Reference][0], Actor: "ops", Why: "portal",
-	}), ErrLabelKnown)
+	require.Equal(t, machine.EndReason("response_lost"), first.Discarded)
+	require.ErrorIs(t, settleWithoutKey(t.Context(), b.box, settle.Settlement{
+		IntentID: b.id, Verdict: settle.Bought, Account: "SIM-1", Label: &b.carrier.sold[b.intent().Reference][0], Actor: "ops", Why: "portal",
+	}), settle.ErrLabelKnown)
 
 	require.Error(t, b.voidLatest())
-	require.Equal(t, InDoubt, b.step().State)
+	require.Equal(t, machine.InDoubt, b.step().State)
 	require.NoError(t, b.work(b.id))
 	require.Equal(t, 1, b.carrier.callCount())
 
 	require.NoError(t, b.voidLatest())
-	require.Equal(t, Pending, b.step().State)
+	require.Equal(t, machine.Pending, b.step().State)
 	require.Equal(t, 1, b.count(`SELECT count(*) FROM river_job WHERE kind = 'buy_label'`))
 	require.NoError(t, b.work(b.id))
 	label, err := b.box.AnyLabel(t.Context(), b.intent().LabelID)
 	require.NoError(t, err)
 	require.NotEqual(t, first.TrackingNo, label.TrackingNo)
-	require.Equal(t, VoidVoided, b.discarded()[0].VoidState)
+	require.Equal(t, void.Voided, b.discarded()[0].VoidState)
 	require.Equal(t, []string{"intent.purchased"}, b.events(), "the caller never had the first label")
-	listed, _, err := b.box.Labels(t.Context(), b.order.CallerID, LabelFilter{OrderID: b.order.Parcel.OrderID}, Page{Limit: 10})
+	listed, _, err := b.box.Labels(t.Context(), b.order.CallerID, query.LabelFilter{OrderID: b.order.Parcel.OrderID}, query.Page{Limit: 10})
 	require.NoError(t, err)
-	require.Equal(t, []Label{label}, listed)
+	require.Equal(t, []query.Label{label}, listed)
 }
 
 func TestSearchReplacesALimitedNumberOfTimes(t *testing.T) {
@@ -311,11 +320,11 @@ func TestSearchReplacesALimitedNumberOfTimes(t *testing.T) {
 	for range 2 {
 		b.step()
 		require.NoError(t, b.voidLatest())
-		require.Equal(t, Pending, b.step().State)
+		require.Equal(t, machine.Pending, b.step().State)
 		require.NoError(t, b.work(b.id))
 	}
 	intent := b.step()
-	require.Equal(t, SettledByPerson, intent.SettledBy)
+	require.Equal(t, machine.SettledByPerson, intent.SettledBy)
 	require.Equal(t, "search_found_label", intent.LastReason)
 	require.Len(t, b.discarded(), 2)
 }
@@ -332,7 +341,7 @@ func TestSearchLeavesAMatchForReview(t *testing.T) {
 			b.carrier.searchErr = fmt.Errorf("scanned: %w", carrier.ErrInconclusive)
 		}, "search_found_label"},
 		"Restored": {carrier.Search{Replace: true}, func(b *searchBundle) {
-			require.NoError(b.t, b.box.BeginRecovery(b.t.Context(), Recovery{LostSince: time.Now(), Actor: "ops", Why: "restored"}))
+			require.NoError(b.t, recoveries(b.box).Begin(b.t.Context(), recovery.Restore{LostSince: time.Now(), Actor: "ops", Why: "restored"}))
 			require.NoError(b.t, b.work(b.id))
 		}, "search_found_label"},
 		"Several": {carrier.Search{Reprints: true}, func(b *searchBundle) {
@@ -351,7 +360,7 @@ func TestSearchLeavesAMatchForReview(t *testing.T) {
 			b := setupSearch(t, tt.caps, soldButLost())
 			tt.arrange(b)
 			intent := b.step()
-			require.Equal(t, SettledByPerson, intent.SettledBy)
+			require.Equal(t, machine.SettledByPerson, intent.SettledBy)
 			require.Equal(t, tt.reason, intent.LastReason)
 			require.Nil(t, intent.NextSearch)
 			require.Empty(t, b.discarded())
@@ -368,10 +377,10 @@ func TestSearchBuysNothingAfterARefusedVoid(t *testing.T) {
 	b.step()
 	require.NoError(t, b.voidLatest())
 	intent := b.step()
-	require.Equal(t, SettledByPerson, intent.SettledBy)
+	require.Equal(t, machine.SettledByPerson, intent.SettledBy)
 	require.Equal(t, "lost_label_not_cancelled", intent.LastReason)
-	require.NoError(t, b.verdict(VerdictGiveUp, intent.Attempts))
-	require.Equal(t, VoidRefused, b.discarded()[0].VoidState)
+	require.NoError(t, b.verdict(settle.GiveUp, intent.Attempts))
+	require.Equal(t, void.Refused, b.discarded()[0].VoidState)
 }
 
 func TestLabelThatWasNotCancelledCanBeSettledAsBought(t *testing.T) {
@@ -383,9 +392,9 @@ func TestLabelThatWasNotCancelledCanBeSettledAsBought(t *testing.T) {
 	b.step()
 	lost, sold := b.discarded()[0], b.carrier.sold[b.intent().Reference][0]
 	sold.Document = carrier.Document{}
-	settled, err := b.box.SettleOnce(t.Context(), SettlementKey{}, Settlement{
-		IntentID: b.id, Verdict: VerdictBought, Account: "SIM-1", Label: &sold, Actor: "ops", Why: "it has shipped",
-	})
+	settled, err := b.box.Settlements.Settle(t.Context(), settle.Key{}, settle.Settlement{
+		IntentID: b.id, Verdict: settle.Bought, Account: "SIM-1", Label: &sold, Actor: "ops", Why: "it has shipped",
+	}, nil)
 	require.NoError(t, err)
 	require.Equal(t, []uuid.UUID{lost.ID, lost.ID}, []uuid.UUID{settled.LabelID, b.intent().LabelID})
 	require.Empty(t, b.discarded())
@@ -401,8 +410,8 @@ func TestCancellingVoidsAMatchInManualReview(t *testing.T) {
 	require.Nil(t, b.step().NextSearch)
 	_, err := b.box.Cancel(t.Context(), b.order.CallerID, b.id, "")
 	require.NoError(t, err)
-	require.Equal(t, EndCancelled, b.step().End)
-	require.Equal(t, VoidRequested, b.discarded()[0].VoidState)
+	require.Equal(t, machine.EndCancelled, b.step().End)
+	require.Equal(t, void.Requested, b.discarded()[0].VoidState)
 }
 
 func TestSearchVoidsTheLabelOfACancelledOrder(t *testing.T) {
@@ -411,9 +420,9 @@ func TestSearchVoidsTheLabelOfACancelledOrder(t *testing.T) {
 	_, err := b.box.Cancel(t.Context(), b.order.CallerID, b.id, "")
 	require.NoError(t, err)
 	intent := b.step()
-	require.Equal(t, EndCancelled, intent.End)
+	require.Equal(t, machine.EndCancelled, intent.End)
 	require.Equal(t, intent.DiscardedLabelID, b.discarded()[0].ID)
-	require.Equal(t, VoidRequested, b.discarded()[0].VoidState)
+	require.Equal(t, void.Requested, b.discarded()[0].VoidState)
 }
 
 func TestNoReplacementAfterTheDeadline(t *testing.T) {
@@ -424,37 +433,26 @@ func TestNoReplacementAfterTheDeadline(t *testing.T) {
 	require.NoError(t, b.voidLatest())
 	b.step()
 	require.NoError(t, b.work(b.id))
-	require.Equal(t, EndExpired, b.intent().End)
+	require.Equal(t, machine.EndExpired, b.intent().End)
 	require.Equal(t, 1, b.carrier.callCount())
-}
-
-type openBreaker struct{}
-
-func (openBreaker) Enter() (func(carrier.Outcome), time.Duration) { return nil, time.Second }
-
-func TestSearchPassesAnOpenCircuitBreaker(t *testing.T) {
-	t.Parallel()
-	b := setupSearch(t, carrier.Search{Reprints: true}, soldButLost())
-	b.searcher = b.box.NewSearcher(map[string]Account{"sim": {Carrier: b.carrier, Timeout: time.Minute, Gate: openBreaker{}}})
-	require.Equal(t, Purchased, b.step().State)
 }
 
 func TestSearchOfARemovedAccountWaitsForIt(t *testing.T) {
 	t.Parallel()
 	b := setupSearch(t, carrier.Search{Reprints: true}, soldButLost())
 	b.exec(`UPDATE intent_searches SET began_at = began_at - interval '4 days', next_at = next_at - interval '4 days'`)
-	job := &river.Job[SearchLabel]{JobRow: &rivertype.JobRow{}, Args: SearchLabel{IntentID: b.id, Carrier: "sim"}}
+	job := &river.Job[jobs.SearchLabel]{JobRow: &rivertype.JobRow{}, Args: jobs.SearchLabel{IntentID: b.id, Carrier: "sim"}}
 	requireSnooze(t, b.box.NewSearcher(nil).Work(t.Context(), job))
-	require.Equal(t, SettledByLookup, b.intent().SettledBy)
+	require.Equal(t, machine.SettledByLookup, b.intent().SettledBy)
 	require.True(t, b.intent().Settleable)
-	require.Equal(t, Purchased, b.step().State)
+	require.Equal(t, machine.Purchased, b.step().State)
 }
 
 func TestAThrottledSearchDoesNotCount(t *testing.T) {
 	t.Parallel()
 	b := setupSearch(t, carrier.Search{Replace: true}, soldButLost())
 	b.carrier.findErr = &carrier.AccountError{Fault: carrier.Throttled, RetryAfter: time.Hour}
-	requireSnooze(t, b.searcher.Work(t.Context(), &river.Job[SearchLabel]{JobRow: &rivertype.JobRow{}, Args: SearchLabel{IntentID: b.id, Carrier: "sim"}}))
+	requireSnooze(t, b.searcher.Work(t.Context(), &river.Job[jobs.SearchLabel]{JobRow: &rivertype.JobRow{}, Args: jobs.SearchLabel{IntentID: b.id, Carrier: "sim"}}))
 	require.Zero(t, b.count(`SELECT steps FROM intent_searches`))
 	require.Equal(t, 1, b.row(b.id).OpenCalls)
 	require.Zero(t, b.count(`SELECT count(*) FROM carrier_accounts WHERE throttled_until IS NOT NULL`))
@@ -465,7 +463,7 @@ func TestDowntimeUsesUpNoSearch(t *testing.T) {
 	b := setupSearch(t, carrier.Search{Reprints: true}, neverSold())
 	b.step()
 	b.exec(`UPDATE intent_searches SET began_at = began_at - interval '4 days', next_at = next_at - interval '4 days'`)
-	require.Equal(t, SettledByLookup, b.step().SettledBy)
+	require.Equal(t, machine.SettledByLookup, b.step().SettledBy)
 	for range 8 {
 		require.NotNil(t, b.intent().NextSearch)
 		b.step()
@@ -479,5 +477,5 @@ func TestProgramWithoutASearcherRequestsReviewAtOnce(t *testing.T) {
 	b := setup(t, carrier.Capabilities{Search: &carrier.Search{Reprints: true}})
 	b.carrier.will(soldButLost())
 	id := b.attempted()
-	require.Equal(t, SettledByPerson, b.row(id).SettledBy)
+	require.Equal(t, machine.SettledByPerson, b.row(id).SettledBy)
 }

@@ -3,11 +3,14 @@ package outbox
 import (
 	"context"
 	"testing"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/machine"
+	"waybill/outbox/problem"
+	"waybill/outbox/settle"
 )
 
 // TestTheLabelBeforeIsNotTheReprints: the carrier shows one label for the parcel, and a person takes it for the
@@ -28,12 +31,12 @@ func TestTheLabelBeforeIsNotTheReprints(t *testing.T) {
 			if spelled.id != "" {
 				label.ID = spelled.id
 			}
-			s := Settlement{
-				IntentID: id, Verdict: VerdictBought, Account: spelled.account, Label: &label, Actor: "ops", Why: "the portal",
+			s := settle.Settlement{
+				IntentID: id, Verdict: settle.Bought, Account: spelled.account, Label: &label, Actor: "ops", Why: "the portal",
 			}
-			require.ErrorIs(t, v.box.Settle(t.Context(), s), ErrLabelKnown)
+			require.ErrorIs(t, settleWithoutKey(t.Context(), v.box, s), settle.ErrLabelKnown)
 			v.requireUntouched(was)
-			require.Equal(t, InDoubt, v.row(id).State)
+			require.Equal(t, machine.InDoubt, v.row(id).State)
 		})
 	}
 }
@@ -46,13 +49,13 @@ func TestSettleRefusesASlip(t *testing.T) {
 	id := b.left(submission())
 	slip := charged(id, "SIM-1")
 	slip.Label.TrackingNo = other.TrackingNo
-	require.ErrorIs(t, b.box.Settle(t.Context(), slip), ErrLabelKnown)
+	require.ErrorIs(t, settleWithoutKey(t.Context(), b.box, slip), settle.ErrLabelKnown)
 	slip = charged(id, "0SIM-1")
 	require.NoError(t, b.db.QueryRow(t.Context(), `SELECT carrier_label_id FROM labels`).Scan(&slip.Label.ID))
-	require.ErrorIs(t, b.box.Settle(t.Context(), slip), ErrLabelKnown)
-	require.ErrorIs(t, b.box.Settle(t.Context(), charged(id, "SIM-2")), ErrOtherAccount)
-	require.Equal(t, InDoubt, b.row(id).State)
-	require.NoError(t, b.box.Settle(t.Context(), charged(id, "0SIM-1")))
+	require.ErrorIs(t, settleWithoutKey(t.Context(), b.box, slip), settle.ErrLabelKnown)
+	require.ErrorIs(t, settleWithoutKey(t.Context(), b.box, charged(id, "SIM-2")), settle.ErrOtherAccount)
+	require.Equal(t, machine.InDoubt, b.row(id).State)
+	require.NoError(t, settleWithoutKey(t.Context(), b.box, charged(id, "0SIM-1")))
 	require.Equal(t, 2, b.count(`SELECT count(*) FROM labels WHERE account = 'SIM-1'`), "as it is configured, not as the bill prints it")
 }
 
@@ -69,18 +72,18 @@ func TestSettlementsTakeTurns(t *testing.T) {
 	}
 	ctx, hangUp := context.WithCancel(t.Context())
 	settled := make(chan error, 1)
-	go func() { settled <- b.box.Settle(ctx, charged(id, "SIM-1")) }()
+	go func() { settled <- settleWithoutKey(ctx, b.box, charged(id, "SIM-1")) }()
 	hangUp()
-	require.ErrorIs(t, <-settled, ErrUnavailable)
-	require.Equal(t, InDoubt, b.row(id).State)
+	require.ErrorIs(t, <-settled, problem.ErrUnavailable)
+	require.Equal(t, machine.InDoubt, b.row(id).State)
 	leave()
-	require.NoError(t, b.box.Settle(t.Context(), charged(id, "SIM-1")))
+	require.NoError(t, settleWithoutKey(t.Context(), b.box, charged(id, "SIM-1")))
 }
 
 // charged is what a bill proves.
-func charged(id uuid.UUID, account string) Settlement {
-	return Settlement{
-		IntentID: id, Verdict: VerdictBought, Account: account, Actor: "ops", Why: "the invoice",
+func charged(id uuid.UUID, account string) settle.Settlement {
+	return settle.Settlement{
+		IntentID: id, Verdict: settle.Bought, Account: account, Actor: "ops", Why: "the invoice",
 		Label: &carrier.Label{ID: "L9", TrackingNo: "GRD9", Service: "ground", Cost: carrier.Money{Cents: 600, Currency: "USD"}},
 	}
 }
@@ -93,13 +96,13 @@ func TestAFormerAccountMayHaveBeenCharged(t *testing.T) {
 		t.Parallel()
 		b := setup(t, blind)
 		id := b.left(submission())
-		require.NoError(t, b.box.Settle(t.Context(), Settlement{
-			IntentID: id, Verdict: VerdictTryAgain, Attempts: b.row(id).Attempts, Actor: "jane", Why: "support was wrong",
+		require.NoError(t, settleWithoutKey(t.Context(), b.box, settle.Settlement{
+			IntentID: id, Verdict: settle.TryAgain, Attempts: b.row(id).Attempts, Actor: "jane", Why: "support was wrong",
 		}))
 		b.carrier.account = "SIM-2"
 		b.carrier.will(reply{answer: unknown})
 		require.NoError(t, b.work(id))
-		require.NoError(t, b.box.Settle(t.Context(), charged(id, "SIM-1")))
+		require.NoError(t, settleWithoutKey(t.Context(), b.box, charged(id, "SIM-1")))
 	})
 	t.Run("Restored", func(t *testing.T) {
 		t.Parallel()
@@ -108,6 +111,6 @@ func TestAFormerAccountMayHaveBeenCharged(t *testing.T) {
 		b.recover(b.clock())
 		b.carrier.account = "SIM-2"
 		b.workUntilSettled(id)
-		require.NoError(t, b.box.Settle(t.Context(), charged(id, "SIM-1")))
+		require.NoError(t, settleWithoutKey(t.Context(), b.box, charged(id, "SIM-1")))
 	})
 }

@@ -6,13 +6,16 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/internal/contract/connector"
-	"waybill/outbox/internal/query"
+	"waybill/carrier/connector"
+	"waybill/outbox/accept"
+	"waybill/outbox/machine"
+	"waybill/outbox/purchase"
+	"waybill/outbox/query"
 	"waybill/test/accounts"
 	"waybill/test/testdb"
 )
@@ -88,7 +91,7 @@ func TestShipDateMovesAtEveryAdapter(t *testing.T) {
 			b.passMidnight()
 			b.age(id, time.Hour)
 			b.workEvery(id, time.Hour, 10)
-			require.Equal(t, Purchased, b.row(id).State)
+			require.Equal(t, machine.Purchased, b.row(id).State)
 			require.Len(t, set.Sim.Entries(), 1)
 			if tt.generation > 0 {
 				require.Equal(t, tt.generation, b.count(`SELECT key_generation FROM label_intents`))
@@ -120,7 +123,7 @@ carriers:
 		require.NoError(t, err)
 	}
 	var err error
-	b.buyer, err = b.box.NewBuyer(map[string]Account{kind: {Carrier: adapter, Timeout: 20 * time.Second, Calendar: set.Calendar(kind)}})
+	b.buyer, err = b.box.Purchases.NewWorker(map[string]purchase.Account{kind: {Carrier: adapter, Timeout: 20 * time.Second, Calendar: set.Calendar(kind)}})
 	require.NoError(t, err)
 
 	address := carrier.Address{
@@ -159,7 +162,7 @@ func (c fixedCalendar) NextShipDate(carrier.Shipment, time.Time) string { return
 
 func TestShipDate(t *testing.T) {
 	t.Parallel()
-	dated := func(zone string) Submission {
+	dated := func(zone string) accept.Submission {
 		s := submission()
 		s.Shipment.ShipDate, s.Shipment.TimeZone = eastDate(-1), zone
 		return s
@@ -182,11 +185,11 @@ func TestShipDate(t *testing.T) {
 	t.Run("FollowsTheCalendar", func(t *testing.T) {
 		t.Parallel()
 		b, next := setup(t, keyed), eastDate(3)
-		b.use(map[string]Account{"sim": {Carrier: b.carrier, Timeout: 20 * time.Second, Calendar: fixedCalendar(next)}})
+		b.use(map[string]purchase.Account{"sim": {Carrier: b.carrier, Timeout: 20 * time.Second, Calendar: fixedCalendar(next)}})
 		b.carrier.will(reply{charge: true, answer: unknown})
 		id := b.accept(dated(eastZone)).IntentID
 		require.Error(t, b.work(id))
-		b.use(map[string]Account{"sim": {Carrier: b.carrier, Timeout: 20 * time.Second, Calendar: fixedCalendar(eastDate(4))}})
+		b.use(map[string]purchase.Account{"sim": {Carrier: b.carrier, Timeout: 20 * time.Second, Calendar: fixedCalendar(eastDate(4))}})
 		b.workUntilSettled(id)
 		require.Equal(t, next, b.carrier.calls[0].Shipment.ShipDate)
 		require.Equal(t, b.carrier.calls[0], b.carrier.calls[1])
@@ -200,7 +203,7 @@ func TestShipDate(t *testing.T) {
 		b.workUntilSettled(id)
 		require.Greater(t, b.carrier.calls[0].Shipment.ShipDate, s.Shipment.ShipDate)
 		require.Equal(t, b.carrier.calls[0], b.carrier.calls[1])
-		require.Equal(t, Final, b.accept(s).Kind, "the caller's retry still matches")
+		require.Equal(t, accept.Final, b.accept(s).Kind, "the caller's retry still matches")
 	})
 
 	t.Run("MovesAtAnAlternative", func(t *testing.T) {
@@ -209,7 +212,7 @@ func TestShipDate(t *testing.T) {
 		s := version(dated(eastZone), 1, "sim/ground", "spare/ground")
 		r.refuse(s, 1)
 		bought := r.order(s)
-		require.Equal(t, Purchased, bought.State)
+		require.Equal(t, machine.Purchased, bought.State)
 		require.Equal(t, "spare", bought.Carrier)
 		require.Greater(t, r.shipDate(), s.Shipment.ShipDate)
 	})
@@ -224,7 +227,7 @@ func TestShipDate(t *testing.T) {
 		sold := r.ledger.live()
 		require.Greater(t, r.shipDate(), s.Shipment.ShipDate)
 		r.restore()
-		require.Equal(t, Purchased, r.order(s).State)
+		require.Equal(t, machine.Purchased, r.order(s).State)
 		r.requireLedger(1, sold...)
 	})
 }

@@ -3,11 +3,15 @@ package outbox
 import (
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/accountstate"
+	"waybill/outbox/machine"
+	"waybill/outbox/purchase"
+	"waybill/outbox/settle"
 )
 
 // setupSpend returns a bundle with a daily limit, in a zone where it is about noon. Labels cost 600.
@@ -20,13 +24,13 @@ func setupSpend(t *testing.T, caps carrier.Capabilities, limit int64) *testBundl
 
 func (b *testBundle) limitSpend(limit int64) {
 	b.t.Helper()
-	require.NoError(b.t, b.box.Accounts().Register(b.t.Context(), "sim", limit))
+	require.NoError(b.t, b.box.Accounts.Register(b.t.Context(), "sim", limit))
 	b.exec(`UPDATE carrier_accounts SET limit_time_zone = format('UTC%s', to_char(extract(hour FROM now() AT TIME ZONE 'UTC') - 12, 'SG00'))`)
 }
 
-func (b *testBundle) requireSpend(state AccountState, spent, reserved int64) {
+func (b *testBundle) requireSpend(state accountstate.State, spent, reserved int64) {
 	b.t.Helper()
-	all, err := b.box.Accounts().List(b.t.Context())
+	all, err := b.box.Accounts.List(b.t.Context())
 	require.NoError(b.t, err)
 	require.Equal(b.t, []any{state, spent, reserved}, []any{all[0].State, all[0].SpentTodayCents, all[0].ReservedCents})
 }
@@ -37,7 +41,7 @@ func TestDailySpendLimit(t *testing.T) {
 	b.attempted()
 	b.attempted()
 	id := b.parked()
-	b.requireSpend(AccountSpendLimit, 1200, 0)
+	b.requireSpend(accountstate.SpendLimit, 1200, 0)
 	require.Equal(t, "spend_limit", b.waiting(id).Reason)
 	require.InDelta(t, 11.5, b.waiting(id).Estimate.Hours(), 0.6, "until midnight")
 	b.exec(`UPDATE purchase_stats SET hour = hour - interval '14 hours'`)
@@ -50,16 +54,16 @@ func TestOtherCurrenciesUseTheLimitButAreShownApart(t *testing.T) {
 	b := setupSpend(t, keyed, 1200)
 	b.exec(`INSERT INTO purchase_stats VALUES (now(), 'sim', 'EUR', 0, 1, 0, 825, 0)`)
 	b.attempted()
-	b.requireSpend(AccountSpendLimit, 825, 0)
-	spend, err := b.box.Accounts().SpendToday(t.Context())
+	b.requireSpend(accountstate.SpendLimit, 825, 0)
+	spend, err := b.box.Accounts.SpendToday(t.Context())
 	require.NoError(t, err)
-	require.Equal(t, map[string]AccountSpend{"sim": {{Cents: 825, Currency: "EUR"}, {Cents: 600, Currency: "USD"}}}, spend)
+	require.Equal(t, map[string]accountstate.Spend{"sim": {{Cents: 825, Currency: "EUR"}, {Cents: 600, Currency: "USD"}}}, spend)
 }
 
 func TestSpendDayFollowsTheTimeZone(t *testing.T) {
 	t.Parallel()
 	b := setupSpend(t, keyed, 1200)
-	require.Error(t, b.box.Accounts().SetLimitTimeZone(t.Context(), "sim", "Mars/Olympus"))
+	require.Error(t, b.box.Accounts.SetLimitTimeZone(t.Context(), "sim", "Mars/Olympus"))
 	b.attempted()
 	require.Zero(t, b.count(`SELECT (extract(epoch FROM hour) % 900)::integer FROM purchase_stats`))
 
@@ -68,11 +72,11 @@ func TestSpendDayFollowsTheTimeZone(t *testing.T) {
 	if b.count(`SELECT extract(hour FROM now() AT TIME ZONE $1)::integer`, zone) > 21 {
 		zone = "Pacific/Chatham"
 	}
-	require.NoError(t, b.box.Accounts().SetLimitTimeZone(t.Context(), "sim", zone))
+	require.NoError(t, b.box.Accounts.SetLimitTimeZone(t.Context(), "sim", zone))
 	b.exec(`UPDATE purchase_stats SET hour = date_trunc('day', now(), $1)`, zone)
-	b.requireSpend(AccountActive, 600, 0)
+	b.requireSpend(accountstate.Active, 600, 0)
 	b.exec(`UPDATE purchase_stats SET hour = hour - interval '15 minutes'`)
-	b.requireSpend(AccountActive, 0, 0)
+	b.requireSpend(accountstate.Active, 0, 0)
 }
 
 func TestCallsInFlightCountTowardsTheLimit(t *testing.T) {
@@ -86,7 +90,7 @@ func TestCallsInFlightCountTowardsTheLimit(t *testing.T) {
 	require.Equal(t, "spend_reserved", b.waiting(waiting[0]).Reason, "the price is not known yet")
 	require.NoError(t, b.finish(first, p))
 	require.Equal(t, waiting[:3], b.released())
-	b.requireSpend(AccountActive, 600, 1800)
+	b.requireSpend(accountstate.Active, 600, 1800)
 
 	b.carrier.will(reply{answer: rejected})
 	require.NoError(t, b.work(waiting[0]))
@@ -95,23 +99,23 @@ func TestCallsInFlightCountTowardsTheLimit(t *testing.T) {
 		require.NoError(t, b.work(id))
 	}
 	require.Empty(t, b.released())
-	b.requireSpend(AccountSpendLimit, 2400, 0)
+	b.requireSpend(accountstate.SpendLimit, 2400, 0)
 }
 
 func TestCallsInDoubtCountTowardsTheLimit(t *testing.T) {
 	t.Parallel()
 	b := setupSpend(t, blind, 1000)
-	b.use(map[string]Account{"sim": {Carrier: quoting{b.carrier, "sim", 700}, Timeout: time.Second}})
+	b.use(map[string]purchase.Account{"sim": {Carrier: quoting{b.carrier, "sim", 700}, Timeout: time.Second}})
 	b.always(unknown)
 	doubtful := b.attempted()
-	b.requireSpend(AccountActive, 0, 700) // The first label of a service is quoted.
+	b.requireSpend(accountstate.Active, 0, 700) // The first label of a service is quoted.
 	b.attempted()
 	id := b.parked()
-	require.Equal(t, AccountSpendLimit, b.intent(id).Hold)
+	require.Equal(t, accountstate.SpendLimit, b.intent(id).Hold)
 	require.Empty(t, b.released())
 
-	require.NoError(t, b.box.Settle(t.Context(), Settlement{IntentID: doubtful, Verdict: VerdictGiveUp, Actor: "ops", Why: "not sold"}))
-	b.requireSpend(AccountActive, 0, 700)
+	require.NoError(t, settleWithoutKey(t.Context(), b.box, settle.Settlement{IntentID: doubtful, Verdict: settle.GiveUp, Actor: "ops", Why: "not sold"}))
+	b.requireSpend(accountstate.Active, 0, 700)
 	require.Equal(t, []uuid.UUID{id}, b.released())
 	require.Zero(t, b.count(`SELECT count(*) FROM spend_reservations WHERE intent_id = $1`, doubtful))
 }
@@ -132,9 +136,9 @@ func TestOpenCallIsResolvedAtTheLimit(t *testing.T) {
 			b.attempted()
 			b.parked()
 			require.NoError(t, b.work(id))
-			require.Equal(t, Purchased, b.row(id).State)
+			require.Equal(t, machine.Purchased, b.row(id).State)
 			require.Equal(t, tt.calls, b.carrier.callCount())
-			b.requireSpend(AccountSpendLimit, 1200, 0)
+			b.requireSpend(accountstate.SpendLimit, 1200, 0)
 		})
 	}
 }
@@ -152,11 +156,11 @@ func TestDeadWorkerStrandsNoReservation(t *testing.T) {
 	b.expireLease(sent)
 	b.exec(`UPDATE dispatch_permits SET expires_at = now()`)
 	b.dispatch()
-	b.requireSpend(AccountActive, 600, 600)
+	b.requireSpend(accountstate.Active, 600, 600)
 	require.NoError(t, b.work(waiting))
 	require.NoError(t, b.work(sent))
 	b.requireParks(unsent)
-	b.requireSpend(AccountSpendLimit, 1800, 0)
+	b.requireSpend(accountstate.SpendLimit, 1800, 0)
 	require.Zero(t, b.count(`SELECT (SELECT count(*) FROM dispatch_permits) + (SELECT count(*) FROM spend_reservations)`))
 }
 
@@ -173,10 +177,10 @@ func TestLightParcelsDoNotPriceHeavyOnes(t *testing.T) {
 		s := submission()
 		change(&s.Shipment)
 		id := b.accept(s).IntentID
-		p, err := b.buyer.worker.Route(t.Context(), jobOf(t.Context(), b.db, id))
+		p, err := b.buyer.Route(t.Context(), jobOf(t.Context(), b.db, id))
 		require.NoError(t, err)
 		require.True(t, p.Permit.Unpriced)
-		b.requireSpend(AccountActive, 600, 10_000)
+		b.requireSpend(accountstate.Active, 600, 10_000)
 		b.carrier.will(reply{answer: rejected})
 		require.NoError(t, b.finish(id, p))
 	}

@@ -10,6 +10,7 @@ import (
 	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/intent"
+	"waybill/outbox/purchase"
 )
 
 func TestLateLabelIsAdoptedOnlyAtItsChoice(t *testing.T) {
@@ -43,7 +44,7 @@ func TestStalledWorkerNeedsANewSlot(t *testing.T) {
 	var stalled atomic.Int64
 	began := time.Now()
 	b := setup(t, keyed, func(c *Config) { c.Now = func() time.Time { return began.Add(time.Duration(stalled.Load())) } })
-	b.use(map[string]Account{"sim": {Carrier: b.carrier, Timeout: time.Second, RequestsPerMinute: slowRate}})
+	b.use(map[string]purchase.Account{"sim": {Carrier: b.carrier, Timeout: time.Second, RequestsPerMinute: slowRate}})
 	_, p := b.inFlight()
 	stalled.Store(int64(2 * policy.Tolerance))
 	_, err := p.Permit.Reserve(t.Context(), time.Second)

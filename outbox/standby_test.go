@@ -8,9 +8,11 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/platform/durable"
-	"waybill/internal/platform/pgcluster"
+	"waybill/internal/durable"
+	"waybill/internal/pgcluster"
 	"waybill/migrations"
+	"waybill/outbox/accept"
+	"waybill/outbox/problem"
 	"waybill/test/pgrig"
 	"waybill/test/testdb"
 )
@@ -75,21 +77,21 @@ func (p *pair) awaitCommit() {
 }
 
 // requireRefused: no answer that promises anything.
-func requireRefused(t *testing.T, b *testBundle, s Submission) {
+func requireRefused(t *testing.T, b *testBundle, s accept.Submission) {
 	t.Helper()
-	_, err := b.box.Accept(t.Context(), s)
-	require.ErrorIs(t, err, ErrUnavailable)
+	_, err := b.box.Orders.Accept(t.Context(), s)
+	require.ErrorIs(t, err, problem.ErrUnavailable)
 }
 
 // TestStandby: while the standby that commits wait for is away, nothing is acknowledged, whatever
 // ends the waiting; once it is back, the repeat is told the truth.
 func TestStandby(t *testing.T) {
 	t.Parallel()
-	inProgress := func(t *testing.T, b *testBundle, s Submission) {
+	inProgress := func(t *testing.T, b *testBundle, s accept.Submission) {
 		t.Helper()
 		require.Eventually(t, func() bool {
-			a, err := b.box.Accept(t.Context(), s)
-			return err == nil && a.Kind == InProgress
+			a, err := b.box.Orders.Accept(t.Context(), s)
+			return err == nil && a.Kind == accept.InProgress
 		}, 20*time.Second, 10*time.Millisecond)
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM label_intents`))
 	}
@@ -114,9 +116,9 @@ func TestStandby(t *testing.T) {
 		b := p.box(10 * time.Second)
 		p.standby.Stop(pgcluster.Fast)
 		s := submission()
-		answer := make(chan Answer, 1)
+		answer := make(chan accept.Answer, 1)
 		go func() {
-			a, err := b.box.Accept(t.Context(), s)
+			a, err := b.box.Orders.Accept(t.Context(), s)
 			if err == nil {
 				answer <- a
 			}
@@ -129,7 +131,7 @@ func TestStandby(t *testing.T) {
 		p.awaitCommit()
 		require.Empty(t, answer)
 		require.NoError(t, p.standby.Restart(t.Context(), pgcluster.Fast))
-		require.Equal(t, Accepted, (<-answer).Kind)
+		require.Equal(t, accept.Accepted, (<-answer).Kind)
 		inProgress(t, b, s)
 	})
 
@@ -142,12 +144,12 @@ func TestStandby(t *testing.T) {
 		s := submission()
 		refused := make(chan error, 1)
 		go func() {
-			_, err := b.box.Accept(t.Context(), s)
+			_, err := b.box.Orders.Accept(t.Context(), s)
 			refused <- err
 		}()
 		p.awaitCommit()
 		require.NoError(t, p.primary.Restart(t.Context(), pgcluster.Immediate))
-		require.ErrorIs(t, <-refused, ErrUnavailable)
+		require.ErrorIs(t, <-refused, problem.ErrUnavailable)
 		require.Equal(t, 1, p.ask(`SELECT count(*) FROM label_intents`))
 		b.db.Reset()
 		requireRefused(t, b, s)

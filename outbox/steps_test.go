@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/rivertype"
@@ -17,12 +17,15 @@ import (
 	"go.uber.org/zap/zaptest/observer"
 
 	"waybill/carrier"
-	"waybill/outbox/internal/fetch"
+	"waybill/outbox/accept"
+	"waybill/outbox/fetch"
 	"waybill/outbox/internal/intent"
-	"waybill/outbox/internal/jobs"
-	"waybill/outbox/internal/machine"
-	"waybill/outbox/internal/purchase"
-	"waybill/outbox/internal/query"
+	"waybill/outbox/jobs"
+	"waybill/outbox/machine"
+	"waybill/outbox/problem"
+	"waybill/outbox/purchase"
+	"waybill/outbox/query"
+	"waybill/outbox/settle"
 )
 
 // twoStepCarrier is a fake that sells only what it has made before, and gives documents apart.
@@ -82,11 +85,11 @@ func (c *twoStepCarrier) Document(_ context.Context, r carrier.DocumentRequest) 
 }
 
 // setupTwoSteps makes a bundle whose carrier buys in two steps.
-func setupTwoSteps(t *testing.T) (*testBundle, *twoStepCarrier, *Fetcher) {
+func setupTwoSteps(t *testing.T) (*testBundle, *twoStepCarrier, *fetch.Fetcher) {
 	t.Helper()
 	b := setup(t, byLookup)
 	c := &twoStepCarrier{fakeCarrier: b.carrier}
-	accounts := map[string]Account{"sim": {Carrier: c, Timeout: b.box.cfg.Lease / 3}}
+	accounts := map[string]purchase.Account{"sim": {Carrier: c, Timeout: b.box.cfg.Lease / 3}}
 	b.use(accounts)
 	return b, c, b.box.NewFetcher(accounts)
 }
@@ -124,7 +127,7 @@ func TestTwoSteps(t *testing.T) {
 		require.NoError(t, b.work(id))
 		require.Equal(t, "shp_1", atCall)
 		require.Equal(t, "shp_1", c.calls[0].RemoteID)
-		require.Equal(t, Purchased, b.row(id).State)
+		require.Equal(t, machine.Purchased, b.row(id).State)
 	})
 
 	t.Run("TheClaimRecordsACallThatIsPreparedOffline", func(t *testing.T) {
@@ -141,7 +144,7 @@ func TestTwoSteps(t *testing.T) {
 
 		c.offline = "2027-01-01"
 		b.workEvery(id, byLookup.Lookup.QuietPeriod(), 10)
-		require.Equal(t, Purchased, b.row(id).State)
+		require.Equal(t, machine.Purchased, b.row(id).State)
 		require.Equal(t, c.calls[0], c.calls[1], "the second call is the same as the first")
 		require.Empty(t, c.made)
 	})
@@ -151,7 +154,7 @@ func TestTwoSteps(t *testing.T) {
 		b, c, _ := setupTwoSteps(t)
 		c.will(reply{answer: unknown})
 		_, id := b.accepted()
-		for b.row(id).State != Purchased {
+		for b.row(id).State != machine.Purchased {
 			requireSnooze(t, b.work(id))
 			b.age(id, byLookup.Lookup.QuietPeriod())
 			if b.row(id).EmptyLookups == 2 {
@@ -177,11 +180,11 @@ func TestTwoSteps(t *testing.T) {
 		require.Equal(t, "shp_1", b.remoteID(id))
 		r := b.row(id)
 		require.Equal(t, row{
-			State: InDoubt, SettledBy: SettledByLookup, Attempts: 1, Calls: 1, OpenCalls: 1, KeyState: "started", Jobs: 1,
+			State: machine.InDoubt, SettledBy: machine.SettledByLookup, Attempts: 1, Calls: 1, OpenCalls: 1, KeyState: "started", Jobs: 1,
 		}, r)
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM carrier_calls WHERE intent_id = $1 AND reason = 'sold_before'`, id))
 		require.NoError(t, b.work(id))
-		require.Equal(t, Purchased, b.row(id).State)
+		require.Equal(t, machine.Purchased, b.row(id).State)
 		require.Zero(t, c.callCount())
 		require.Equal(t, b.query(id, "shp_1"), c.queries[0])
 	})
@@ -190,7 +193,7 @@ func TestTwoSteps(t *testing.T) {
 		t.Parallel()
 		b, c, _ := setupTwoSteps(t)
 		core, logs := observer.New(zap.WarnLevel)
-		b.buyer.worker.Logger = zap.New(core)
+		b.buyer.Logger = zap.New(core)
 		_, id := b.accepted()
 		c.onMade = func() { b.expireLease(id) }
 		requireSnooze(t, b.work(id))
@@ -209,13 +212,13 @@ func TestTwoSteps(t *testing.T) {
 		t.Parallel()
 		for name, tt := range map[string]struct {
 			refusal carrier.Result
-			want    State
+			want    machine.State
 		}{
-			"Refused":    {rejected, Rejected},
-			"Busy":       {notBought, Pending},
-			"Unknown":    {unknown, Pending}, // It costs nothing, so it is not bought.
-			"NoOutcome":  {carrier.Result{}, Pending},
-			"BoughtEven": {carrier.Result{Outcome: carrier.Bought}, Pending},
+			"Refused":    {rejected, machine.Rejected},
+			"Busy":       {notBought, machine.Pending},
+			"Unknown":    {unknown, machine.Pending}, // It costs nothing, so it is not bought.
+			"NoOutcome":  {carrier.Result{}, machine.Pending},
+			"BoughtEven": {carrier.Result{Outcome: carrier.Bought}, machine.Pending},
 		} {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
@@ -227,7 +230,7 @@ func TestTwoSteps(t *testing.T) {
 				require.Equal(t, tt.want, r.State)
 				require.Zero(t, r.OpenCalls)
 				require.Zero(t, c.callCount())
-				if tt.want == Pending {
+				if tt.want == machine.Pending {
 					requireRetry(t, err)
 					require.NoError(t, b.work(id))
 					require.Equal(t, 1, c.charges())
@@ -247,7 +250,7 @@ func TestTwoSteps(t *testing.T) {
 		require.Zero(t, b.row(id).OpenCalls, "nothing can have been sent")
 		b.expireLease(id)
 		require.NoError(t, b.work(id))
-		require.Equal(t, Purchased, b.row(id).State)
+		require.Equal(t, machine.Purchased, b.row(id).State)
 	})
 
 	t.Run("WhatWasPreparedAtAnotherAccountIsNotBought", func(t *testing.T) {
@@ -268,11 +271,11 @@ func TestTwoSteps(t *testing.T) {
 		timeout := lease - purchase.Margin(lease) - 60*time.Millisecond // The first lease leaves 60 ms to prepare.
 		b := setup(t, byLookup, func(c *Config) { c.Lease = lease })
 		c := &twoStepCarrier{fakeCarrier: b.carrier, needs: 20 * time.Second}
-		b.use(map[string]Account{"sim": {Carrier: c, Timeout: timeout}})
+		b.use(map[string]purchase.Account{"sim": {Carrier: c, Timeout: timeout}})
 		_, id := b.accepted()
 		b.workEvery(id, time.Minute, 20)
 		r := b.row(id)
-		require.Equal(t, Purchased, r.State)
+		require.Equal(t, machine.Purchased, r.State)
 		require.Zero(t, r.Refusals, "the carrier has refused nothing")
 		require.Equal(t, 1, c.charges())
 	})
@@ -305,7 +308,7 @@ func TestTwoSteps(t *testing.T) {
 			b.forget(id)
 			b.recover(b.clock())
 			require.NoError(t, b.work(id))
-			require.Equal(t, SettledByPerson, b.row(id).SettledBy)
+			require.Equal(t, machine.SettledByPerson, b.row(id).SettledBy)
 			require.Equal(t, 1, c.callCount())
 		})
 	})
@@ -351,8 +354,8 @@ func TestFailuresThatStayWithTheKey(t *testing.T) {
 		b.carrier.will(reply{answer: answered})
 		s, id := b.accepted()
 		requireSnooze(t, b.work(id))
-		require.Equal(t, InDoubt, b.row(id).State)
-		for b.row(id).State != Purchased {
+		require.Equal(t, machine.InDoubt, b.row(id).State)
+		for b.row(id).State != machine.Purchased {
 			if err := b.work(id); err != nil {
 				requireSnooze(t, err)
 			}
@@ -379,7 +382,7 @@ func TestFailuresThatStayWithTheKey(t *testing.T) {
 		_, id := b.accepted()
 		requireRetry(t, b.work(id))
 		requireSnooze(t, b.work(id))
-		require.Equal(t, InDoubt, b.row(id).State)
+		require.Equal(t, machine.InDoubt, b.row(id).State)
 		require.NoError(t, b.work(id), "the look-up finds it")
 		require.Equal(t, 2, b.carrier.callCount())
 		require.Equal(t, 1, b.carrier.charges())
@@ -396,7 +399,7 @@ func TestFailuresThatStayWithTheKey(t *testing.T) {
 		b.exec(`UPDATE label_intents SET key_generation = 1 WHERE intent_id = $1`, id)
 		b.recover(b.clock())
 		require.NoError(t, b.work(id))
-		require.Equal(t, SettledByPerson, b.row(id).SettledBy)
+		require.Equal(t, machine.SettledByPerson, b.row(id).SettledBy)
 		require.Equal(t, 1, b.carrier.charges())
 	})
 
@@ -438,20 +441,20 @@ func TestGenerationsAreNobodysKey(t *testing.T) {
 }
 
 // fetch works one job for a document.
-func fetchOnce(t *testing.T, f *Fetcher, labelID uuid.UUID) error {
+func fetchOnce(t *testing.T, f *fetch.Fetcher, labelID uuid.UUID) error {
 	t.Helper()
-	return f.Work(t.Context(), &river.Job[FetchDocument]{
-		JobRow: &rivertype.JobRow{ID: 1, Attempt: 1}, Args: FetchDocument{LabelID: labelID, Carrier: "sim"},
+	return f.Work(t.Context(), &river.Job[jobs.FetchDocument]{
+		JobRow: &rivertype.JobRow{ID: 1, Attempt: 1}, Args: jobs.FetchDocument{LabelID: labelID, Carrier: "sim"},
 	})
 }
 
 // sold buys one label and returns its id.
-func (b *testBundle) sold() (s Submission, labelID uuid.UUID) {
+func (b *testBundle) sold() (s accept.Submission, labelID uuid.UUID) {
 	b.t.Helper()
 	s, id := b.accepted()
 	require.NoError(b.t, b.work(id))
 	a := b.accept(s)
-	require.NotEqual(b.t, uuid.Nil, a.LabelID)
+	require.NotEqual(b.t, uuid.Nil(), a.LabelID)
 	return s, a.LabelID
 }
 
@@ -466,32 +469,32 @@ func TestDocuments(t *testing.T) {
 		c.documents = []error{errors.New("not there yet"), nil}
 		s, labelID := b.sold()
 		require.Equal(t, 1, b.count(documentJobs), "committed with the label")
-		_, err := b.box.Document(t.Context(), s.CallerID, labelID)
-		require.ErrorIs(t, err, ErrNotFound)
-		require.NoError(t, b.box.Gauge(t.Context()))
-		require.InDelta(t, 1, value(b.box.cfg.Metrics.gauges.Undocumented), 0)
+		_, _, err := b.box.Documents.Label(t.Context(), s.CallerID, labelID, 1)
+		require.ErrorIs(t, err, problem.ErrNotFound)
+		require.NoError(t, b.box.Maintenance.Gauge(t.Context()))
+		require.InDelta(t, 1, value(b.box.cfg.Metrics.maintenance.Undocumented), 0)
 
 		require.ErrorContains(t, fetchOnce(t, fetcher, labelID), "not there yet")
 		require.ErrorContains(t, fetchOnce(t, fetcher, labelID), "contains no document")
 		require.NoError(t, fetchOnce(t, fetcher, labelID))
 		require.NoError(t, fetchOnce(t, fetcher, labelID), "a job that comes again finds nothing to do")
 
-		doc, err := b.box.Document(t.Context(), s.CallerID, labelID)
+		doc, _, err := b.box.Documents.Label(t.Context(), s.CallerID, labelID, 1)
 		require.NoError(t, err)
 		require.True(t, strings.HasPrefix(string(doc.Content), "%PDF of L-"))
-		require.NoError(t, b.box.Gauge(t.Context()))
-		require.InDelta(t, 0, value(b.box.cfg.Metrics.gauges.Undocumented), 0)
+		require.NoError(t, b.box.Maintenance.Gauge(t.Context()))
+		require.InDelta(t, 0, value(b.box.cfg.Metrics.maintenance.Undocumented), 0)
 	})
 
 	t.Run("OneThatTheCarrierDoesNotGiveShows", func(t *testing.T) {
 		t.Parallel()
 		b, _, _ := setupTwoSteps(t)
 		_, labelID := b.sold()
-		plain := b.box.NewFetcher(map[string]Account{"sim": {Carrier: b.carrier, Timeout: b.box.cfg.Lease / 3}})
+		plain := b.box.NewFetcher(map[string]purchase.Account{"sim": {Carrier: b.carrier, Timeout: b.box.cfg.Lease / 3}})
 		require.NoError(t, fetchOnce(t, plain, labelID))
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM labels WHERE document_state = 'none'`))
-		require.NoError(t, b.box.Gauge(t.Context()))
-		require.InDelta(t, 1, value(b.box.cfg.Metrics.gauges.Undocumented), 0)
+		require.NoError(t, b.box.Maintenance.Gauge(t.Context()))
+		require.InDelta(t, 1, value(b.box.cfg.Metrics.maintenance.Undocumented), 0)
 	})
 
 	t.Run("OneThatWasPrintedInVainIsNotPrintedAgain", func(t *testing.T) {
@@ -502,8 +505,8 @@ func TestDocuments(t *testing.T) {
 		require.NoError(t, fetchOnce(t, fetcher, labelID))
 		require.NoError(t, fetchOnce(t, fetcher, labelID))
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM labels WHERE document_state = 'none'`))
-		require.NoError(t, b.box.Gauge(t.Context()))
-		require.InDelta(t, 1, value(b.box.cfg.Metrics.gauges.Undocumented), 0)
+		require.NoError(t, b.box.Maintenance.Gauge(t.Context()))
+		require.InDelta(t, 1, value(b.box.cfg.Metrics.maintenance.Undocumented), 0)
 	})
 
 	t.Run("AreAskedOfTheAccountThatSold", func(t *testing.T) {
@@ -525,13 +528,13 @@ func TestDocuments(t *testing.T) {
 		b.exec(`UPDATE label_intents SET finished_at = finished_at - make_interval(secs => $1)`, fetch.RetryFor.Seconds())
 		b.exec(`UPDATE labels SET document_failures = $1`, fetch.Retries.Attempts-2)
 		require.GreaterOrEqual(t, requireSnooze(t, fetchOnce(t, fetcher, labelID)), 30*time.Second)
-		require.NoError(t, b.box.Gauge(t.Context()))
-		require.InDelta(t, 1, value(b.box.cfg.Metrics.gauges.Undocumented), 0, "it is still being fetched")
+		require.NoError(t, b.box.Maintenance.Gauge(t.Context()))
+		require.InDelta(t, 1, value(b.box.cfg.Metrics.maintenance.Undocumented), 0, "it is still being fetched")
 		require.NoError(t, fetchOnce(t, fetcher, labelID))
 		require.Empty(t, c.documents)
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM labels WHERE document_state = 'none'`))
-		require.NoError(t, b.box.Gauge(t.Context()))
-		require.InDelta(t, 0, value(b.box.cfg.Metrics.gauges.Undocumented), 0, "by now somebody has printed it")
+		require.NoError(t, b.box.Maintenance.Gauge(t.Context()))
+		require.InDelta(t, 0, value(b.box.cfg.Metrics.maintenance.Undocumented), 0, "by now somebody has printed it")
 	})
 
 	t.Run("AreNotGivenUpForThrottling", func(t *testing.T) {
@@ -541,26 +544,26 @@ func TestDocuments(t *testing.T) {
 		c.documents = []error{fmt.Errorf("fetching: %w", &carrier.AccountError{Fault: carrier.Throttled})}
 		b.exec(`UPDATE labels SET document_failures = $1`, fetch.Retries.Attempts-1)
 		requireRetry(t, fetchOnce(t, fetcher, labelID))
-		require.ErrorIs(t, b.documentError(labelID), ErrDocumentDue)
+		require.ErrorIs(t, b.documentError(labelID), fetch.ErrDue)
 	})
 
 	t.Run("WaitForWhatIsConfiguredNoMoreUntilTheLinkHasExpired", func(t *testing.T) {
 		t.Parallel()
-		for name, forget := range map[string]func(*twoStepCarrier, map[string]Account){
-			"Account": func(c *twoStepCarrier, _ map[string]Account) { c.account = "SIM-2" },
-			"Carrier": func(_ *twoStepCarrier, all map[string]Account) { delete(all, "sim") },
+		for name, forget := range map[string]func(*twoStepCarrier, map[string]purchase.Account){
+			"Account": func(c *twoStepCarrier, _ map[string]purchase.Account) { c.account = "SIM-2" },
+			"Carrier": func(_ *twoStepCarrier, all map[string]purchase.Account) { delete(all, "sim") },
 		} {
 			t.Run(name, func(t *testing.T) {
 				t.Parallel()
 				b, c, fetcher := setupTwoSteps(t)
 				_, labelID := b.sold()
-				forget(c, b.buyer.worker.Accounts)
+				forget(c, b.buyer.Accounts)
 				b.exec(`UPDATE label_intents SET finished_at = finished_at - make_interval(secs => $1)`, fetch.RetryFor.Seconds())
 				requireSnooze(t, fetchOnce(t, fetcher, labelID))
 				require.Equal(t, 1, b.count(`SELECT count(*) FROM labels WHERE document_state = 'due' AND document_failures = 0`))
 				b.ageLabels()
 				require.NoError(t, fetchOnce(t, fetcher, labelID))
-				require.ErrorIs(t, b.documentError(labelID), ErrNoDocument)
+				require.ErrorIs(t, b.documentError(labelID), fetch.ErrNoDocument)
 				require.ErrorContains(t, b.documentError(labelID), "link may have expired")
 			})
 		}
@@ -575,9 +578,9 @@ func TestDocuments(t *testing.T) {
 		b.exec(`UPDATE labels SET bought_at = bought_at - interval '1 minute' WHERE label_id = $1`, young)
 		b.exec(`DELETE FROM river_job WHERE args ->> 'label_id' = $1`, young.String())
 		require.NoError(t, b.box.txn.InTx(t.Context(), "test", func(ctx context.Context, tx pgx.Tx) error {
-			found, err := jobs.Orphans(ctx, tx, jobs.Documents, 1, func(id uuid.UUID, _ string) FetchDocument { return FetchDocument{LabelID: id} })
+			found, err := jobs.Orphans(ctx, tx, jobs.Documents, 1, func(id uuid.UUID, _ string) jobs.FetchDocument { return jobs.FetchDocument{LabelID: id} })
 			require.Len(t, found, 1)
-			require.Equal(t, FetchDocument{LabelID: young}, found[0].Args, "the old one has a job")
+			require.Equal(t, jobs.FetchDocument{LabelID: young}, found[0].Args, "the old one has a job")
 			return err
 		}))
 	})
@@ -589,7 +592,7 @@ func TestDocuments(t *testing.T) {
 		b.exec(`DELETE FROM river_job`)
 		b.exec(`UPDATE labels SET bought_at = bought_at - interval '1 minute' WHERE label_id = $1`, labelID)
 		for range 2 {
-			_, err := b.box.RequeueOrphans(t.Context())
+			_, err := requeueOrphans(t.Context(), b.box)
 			require.NoError(t, err)
 		}
 		require.Equal(t, 1, b.count(documentJobs+` AND queue = 'labels-sim'`))
@@ -603,11 +606,11 @@ func TestDocuments(t *testing.T) {
 		c.will(reply{answer: carrier.Result{Outcome: carrier.Unknown, Code: carrier.CodeOverPrice, Label: &label}})
 		require.NoError(t, b.work(id))
 		b.exec(`UPDATE label_intents SET first_called_at = first_called_at - interval '30 days'`)
-		require.NoError(t, b.box.Settle(t.Context(), Settlement{
-			IntentID: id, Verdict: VerdictBought, Account: "SIM-1", Label: &label, Actor: "ops", Why: "the month's invoice",
+		require.NoError(t, settleWithoutKey(t.Context(), b.box, settle.Settlement{
+			IntentID: id, Verdict: settle.Bought, Account: "SIM-1", Label: &label, Actor: "ops", Why: "the month's invoice",
 		}))
-		require.NoError(t, b.box.Gauge(t.Context()))
-		require.InDelta(t, 1, value(b.box.cfg.Metrics.gauges.Undocumented), 0)
+		require.NoError(t, b.box.Maintenance.Gauge(t.Context()))
+		require.InDelta(t, 1, value(b.box.cfg.Metrics.maintenance.Undocumented), 0)
 		require.NoError(t, fetchOnce(t, fetcher, b.accept(s).LabelID))
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM label_documents`))
 	})
@@ -620,16 +623,16 @@ func TestDocuments(t *testing.T) {
 		}})
 		s, id := b.accepted()
 		require.NoError(t, b.work(id))
-		require.Equal(t, SettledByPerson, b.row(id).SettledBy)
+		require.Equal(t, machine.SettledByPerson, b.row(id).SettledBy)
 		label := c.sold[c.calls[0].Reference][0]
 		label.Document.Content = nil
-		require.NoError(t, b.box.Settle(t.Context(), Settlement{
-			IntentID: id, Verdict: VerdictBought, Account: "SIM-1", Label: &label, Actor: "ops", Why: "the invoice",
+		require.NoError(t, settleWithoutKey(t.Context(), b.box, settle.Settlement{
+			IntentID: id, Verdict: settle.Bought, Account: "SIM-1", Label: &label, Actor: "ops", Why: "the invoice",
 		}))
 		a := b.accept(s)
 		require.Equal(t, 1, b.count(documentJobs))
 		require.NoError(t, fetchOnce(t, fetcher, a.LabelID))
-		_, err := b.box.Document(t.Context(), s.CallerID, a.LabelID)
+		_, _, err := b.box.Documents.Label(t.Context(), s.CallerID, a.LabelID, 1)
 		require.NoError(t, err)
 	})
 }

@@ -6,10 +6,13 @@ import (
 	"sync/atomic"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
+	"waybill/outbox/accept"
+	"waybill/outbox/jobs"
+	"waybill/outbox/machine"
 	"waybill/test/testdb"
 )
 
@@ -23,7 +26,7 @@ func TestSweepKeys(t *testing.T) {
 		b.exec(`UPDATE idempotency_keys SET created_at = now() - interval '1 year'`)
 		b.purge()
 		require.Equal(t, "started", b.row(id).KeyState)
-		require.Equal(t, InProgress, b.accept(s).Kind)
+		require.Equal(t, accept.InProgress, b.accept(s).Kind)
 	})
 
 	t.Run("CompletedKeysLiveForTheirTTL", func(t *testing.T) {
@@ -31,7 +34,7 @@ func TestSweepKeys(t *testing.T) {
 		b := setup(t, keyed, func(c *Config) { c.KeyTTL = time.Hour })
 		_, id := b.accepted()
 		b.workUntilSettled(id)
-		n, err := b.box.SweepKeys(t.Context())
+		n, err := b.box.Maintenance.SweepKeys(t.Context())
 		require.NoError(t, err)
 		require.Zero(t, n)
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM idempotency_keys
@@ -51,7 +54,7 @@ func TestSweepKeys(t *testing.T) {
 			box := setupOn(t, b.db, b.carrier).box
 			wg.Go(func() {
 				for {
-					n, err := box.SweepKeys(t.Context())
+					n, err := box.Maintenance.SweepKeys(t.Context())
 					require.NoError(t, err)
 					swept[i] += n
 					if n == 0 {
@@ -77,7 +80,7 @@ func TestSweepKeys(t *testing.T) {
 		testdb.Exec(t, tx, `UPDATE idempotency_keys SET expires_at = now() + interval '1 day'`)
 		for _, end := range []func(context.Context) error{func(context.Context) error { return nil }, tx.Commit} {
 			require.NoError(t, end(t.Context()))
-			n, err := b.box.SweepKeys(t.Context())
+			n, err := b.box.Maintenance.SweepKeys(t.Context())
 			require.NoError(t, err)
 			require.Zero(t, n)
 		}
@@ -92,7 +95,7 @@ func TestSweepKeys(t *testing.T) {
 		_, id := b.accepted()
 		b.workUntilSettled(id)
 		b.purge()
-		require.Equal(t, row{State: Purchased, Attempts: 1, Calls: 1, KeyState: "purged", Labels: 1}, b.row(id))
+		require.Equal(t, row{State: machine.Purchased, Attempts: 1, Calls: 1, KeyState: "purged", Labels: 1}, b.row(id))
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM labels WHERE created_by_key <> ''`))
 	})
 
@@ -109,15 +112,15 @@ func TestSweepKeys(t *testing.T) {
 		for range 8 {
 			wg.Go(func() {
 				for !swept.Load() {
-					a, err := b.box.Accept(t.Context(), submission())
+					a, err := b.box.Orders.Accept(t.Context(), submission())
 					require.NoError(t, err)
-					require.NoError(t, b.buyer.Work(t.Context(), rung(BuyLabel{IntentID: a.IntentID, Carrier: "sim"})))
+					require.NoError(t, b.buyer.Work(t.Context(), rung(jobs.BuyLabel{IntentID: a.IntentID, Carrier: "sim"})))
 				}
 			})
 		}
 		for n := 1; n > 0; {
 			var err error
-			n, err = b.box.SweepKeys(t.Context())
+			n, err = b.box.Maintenance.SweepKeys(t.Context())
 			require.NoError(t, err)
 		}
 		swept.Store(true)
@@ -131,7 +134,7 @@ func TestRing(t *testing.T) {
 	t.Parallel()
 
 	ring := func(b *testBundle) int {
-		n, err := b.box.RequeueOrphans(b.t.Context())
+		n, err := requeueOrphans(b.t.Context(), b.box)
 		require.NoError(b.t, err)
 		return n
 	}
@@ -245,7 +248,7 @@ func TestRing(t *testing.T) {
 		b.exec(`
 			INSERT INTO river_job (state, args, kind, max_attempts, queue)
 			SELECT 'available', jsonb_build_object('label_id', label_id, 'carrier', 'sim'), $1, 10000, 'labels'
-			FROM labels WHERE caller_id = 'bulk'`, FetchDocument{}.Kind())
+			FROM labels WHERE caller_id = 'bulk'`, jobs.FetchDocument{}.Kind())
 		b.exec(`UPDATE labels SET void_state = 'requested', void_requested_at = now() - interval '1 hour' WHERE intent_id = $1`, id)
 		require.Equal(t, 1, ring(b))
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM river_job WHERE kind = 'void_label'`))
@@ -258,7 +261,7 @@ func TestRing(t *testing.T) {
 		b.workUntilSettled(id)
 		b.exec(`UPDATE labels SET void_state = 'requested', void_requested_at = now() - interval '1 hour'`)
 		b.exec(`ALTER TABLE label_intents RENAME COLUMN settled_by TO planted`)
-		n, err := b.box.RequeueOrphans(t.Context())
+		n, err := requeueOrphans(t.Context(), b.box)
 		require.ErrorContains(t, err, "settled_by")
 		require.Equal(t, 1, n, "for the void")
 	})
@@ -275,7 +278,7 @@ func TestRing(t *testing.T) {
 		for range 4 {
 			box := setupOn(t, b.db, b.carrier).box
 			wg.Go(func() {
-				_, err := box.RequeueOrphans(t.Context())
+				_, err := requeueOrphans(t.Context(), box)
 				require.NoError(t, err)
 			})
 		}

@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/settle"
 )
 
 // TestTimeline: what became of an intent is told in its order, to its caller alone.
@@ -15,8 +16,8 @@ func TestTimeline(t *testing.T) {
 	b.carrier.will(reply{charge: true, answer: unknown})
 	s, id := b.accepted()
 	b.workUntilSettled(id)
-	require.NoError(t, b.box.Settle(t.Context(), Settlement{
-		IntentID: id, Verdict: VerdictGiveUp, Actor: "ops", Why: "their support says so",
+	require.NoError(t, settleWithoutKey(t.Context(), b.box, settle.Settlement{
+		IntentID: id, Verdict: settle.GiveUp, Actor: "ops", Why: "their support says so",
 	}))
 	events, err := b.box.Timeline(t.Context(), s.CallerID, id)
 	require.NoError(t, err)

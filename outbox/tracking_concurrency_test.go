@@ -13,6 +13,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/purchase"
+	"waybill/outbox/tracking"
 )
 
 // gatedCarrier calls respond with the number of each request, from 1.
@@ -34,9 +36,9 @@ func (c *gatedCarrier) Track(ctx context.Context, parcels []carrier.ParcelRef) (
 // useLargeBudget allows ten requests in flight, and 80,000 routine requests a day.
 func (b *trackingBundle) useLargeBudget(perMinute float64, respond func(context.Context, int) error) {
 	var err error
-	b.tracker, err = b.box.NewTracker(map[string]Account{"sim": {
+	b.tracker, err = b.box.NewTracker(map[string]purchase.Account{"sim": {
 		Carrier: &gatedCarrier{trackingCarrier: b.account, respond: respond}, Timeout: 20 * time.Second, RequestsPerMinute: perMinute,
-		Tracking: Tracking{DailyRequests: 100_000, FirstCheckAfter: 12 * time.Hour, UnusedAfter: 3 * oneDay, Horizon: 20 * oneDay},
+		Tracking: tracking.Settings{DailyRequests: 100_000, FirstCheckAfter: 12 * time.Hour, UnusedAfter: 3 * oneDay, Horizon: 20 * oneDay},
 	}})
 	require.NoError(b.t, err)
 }
@@ -77,7 +79,7 @@ func TestConcurrentTracking(t *testing.T) {
 			t.Parallel()
 			b := setupFullWindow(t, perMinute, func() error { return nil })
 			require.Len(t, b.run(), 12)
-			require.Len(t, b.unused(ownScope, UnusedFilter{}), 12)
+			require.Len(t, b.unused(ownScope, tracking.Filter{}), 12)
 		})
 	}
 

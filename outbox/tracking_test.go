@@ -6,14 +6,21 @@ import (
 	"sync"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/rivertype"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/accept"
+	"waybill/outbox/jobs"
+	"waybill/outbox/purchase"
+	"waybill/outbox/query"
+	"waybill/outbox/revise"
+	"waybill/outbox/tracking"
+	"waybill/outbox/void"
 )
 
 const oneDay = 24 * time.Hour
@@ -60,18 +67,18 @@ type trackingBundle struct {
 	*testBundle
 
 	account *trackingCarrier
-	tracker *Tracker
+	tracker *tracking.Tracker
 }
 
-func setupTracking(t *testing.T, batchSize int, change func(*Tracking)) *trackingBundle {
+func setupTracking(t *testing.T, batchSize int, change func(*tracking.Settings)) *trackingBundle {
 	t.Helper()
 	b, pieces := setupPieces(t, keyed)
 	c := &trackingCarrier{piecesCarrier: pieces, batchSize: batchSize, scans: map[string]carrier.Scan{}}
-	settings := Tracking{DailyRequests: 100, FirstCheckAfter: 12 * time.Hour, UnusedAfter: 3 * oneDay, Horizon: 20 * oneDay}
+	settings := tracking.Settings{DailyRequests: 100, FirstCheckAfter: 12 * time.Hour, UnusedAfter: 3 * oneDay, Horizon: 20 * oneDay}
 	if change != nil {
 		change(&settings)
 	}
-	tracker, err := b.box.NewTracker(map[string]Account{"sim": {Carrier: c, Timeout: 20 * time.Second, Tracking: settings}})
+	tracker, err := b.box.NewTracker(map[string]purchase.Account{"sim": {Carrier: c, Timeout: 20 * time.Second, Tracking: settings}})
 	require.NoError(t, err)
 	return &trackingBundle{testBundle: b, account: c, tracker: tracker}
 }
@@ -109,7 +116,7 @@ func (b *trackingBundle) run() [][]string {
 }
 
 func (b *trackingBundle) workTracking() error {
-	return b.tracker.Work(b.t.Context(), &river.Job[TrackLabels]{JobRow: &rivertype.JobRow{Attempt: 1}, Args: TrackLabels{Carrier: "sim"}})
+	return b.tracker.Work(b.t.Context(), &river.Job[jobs.TrackLabels]{JobRow: &rivertype.JobRow{Attempt: 1}, Args: jobs.TrackLabels{Carrier: "sim"}})
 }
 
 func (b *trackingBundle) after(d time.Duration) [][]string {
@@ -118,11 +125,11 @@ func (b *trackingBundle) after(d time.Duration) [][]string {
 	return b.run()
 }
 
-func (b *trackingBundle) current(l Label) Label { return b.label(l.CallerID, l.ID) }
+func (b *trackingBundle) current(l query.Label) query.Label { return b.label(l.CallerID, l.ID) }
 
-func (b *trackingBundle) unused(scope Scope, f UnusedFilter) (ids []uuid.UUID) {
+func (b *trackingBundle) unused(scope query.Scope, f tracking.Filter) (ids []uuid.UUID) {
 	b.t.Helper()
-	found, _, err := b.box.UnusedLabels(b.t.Context(), scope, f, Page{})
+	found, _, err := b.box.Unused.List(b.t.Context(), scope, f, query.Page{})
 	require.NoError(b.t, err)
 	for _, u := range found {
 		ids = append(ids, u.ID)
@@ -135,12 +142,12 @@ func TestTracking(t *testing.T) {
 
 	t.Run("CostsNothingWhenOff", func(t *testing.T) {
 		t.Parallel()
-		b := setupTracking(t, 2, func(s *Tracking) { *s = Tracking{} })
+		b := setupTracking(t, 2, func(s *tracking.Settings) { *s = tracking.Settings{} })
 		l := b.buyWith()
 		require.Empty(t, b.after(5*oneDay))
 		require.Zero(t, b.count(`SELECT (SELECT count(*) FROM label_tracking) + (SELECT count(*) FROM tracking_accounts)`))
 		require.Zero(t, b.current(l).Scan)
-		_, err := b.box.NewTracker(map[string]Account{"sim": {Carrier: b.carrier, Tracking: Tracking{DailyRequests: 1}}})
+		_, err := b.box.NewTracker(map[string]purchase.Account{"sim": {Carrier: b.carrier, Tracking: tracking.Settings{DailyRequests: 1}}})
 		require.ErrorContains(t, err, "cannot track")
 	})
 
@@ -169,7 +176,7 @@ func TestTracking(t *testing.T) {
 	t.Run("BacksOffAndEndsAtTheHorizonOrTheDeadline", func(t *testing.T) {
 		t.Parallel()
 		b := setupTracking(t, 1, nil)
-		prepaid, onUse := b.buyWith(), b.buyWith(func(s *Submission) { s.Shipment.Service = "express" })
+		prepaid, onUse := b.buyWith(), b.buyWith(func(s *accept.Submission) { s.Shipment.Service = "express" })
 		days := map[string][]int{}
 		for n := 1; n <= 36; n++ {
 			for _, request := range b.after(oneDay + 2*time.Hour) {
@@ -185,7 +192,7 @@ func TestTracking(t *testing.T) {
 		b := setupTracking(t, 2, nil)
 		b.run()
 		l := b.buyWith()
-		b.exec(`UPDATE tracking_accounts SET newest_id = $1, sweep_id = $1`, uuid.Must(uuid.NewV7()))
+		b.exec(`UPDATE tracking_accounts SET newest_id = $1, sweep_id = $1`, uuid.NewV7())
 		b.run()
 		require.Zero(t, b.current(l).Scan)
 		b.run()
@@ -194,8 +201,8 @@ func TestTracking(t *testing.T) {
 
 	t.Run("SpendsTheBudgetWhereMoneyIsAtStake", func(t *testing.T) {
 		t.Parallel()
-		b := setupTracking(t, 1, func(s *Tracking) { s.DailyRequests = 5 })
-		onUse := b.buyWith(func(s *Submission) { s.Shipment.Service = "express" })
+		b := setupTracking(t, 1, func(s *tracking.Settings) { s.DailyRequests = 5 })
+		onUse := b.buyWith(func(s *accept.Submission) { s.Shipment.Service = "express" })
 		prepaid, voided, expiring, last := b.buyWith(), b.buyWith(), b.buyWith(), b.buyWith()
 		b.pass(oneDay)
 		b.markVoided(voided)
@@ -221,7 +228,7 @@ func TestTracking(t *testing.T) {
 		require.Zero(t, b.count(`SELECT count(*) FROM carrier_accounts WHERE fault IS NOT NULL OR throttled_until IS NOT NULL`))
 		b.account.err = nil
 		b.after(oneDay)
-		require.Equal(t, []uuid.UUID{l.ID}, b.unused(ownScope, UnusedFilter{}))
+		require.Equal(t, []uuid.UUID{l.ID}, b.unused(ownScope, tracking.Filter{}))
 	})
 
 	t.Run("RecordsTheScanOfAVoidedLabel", func(t *testing.T) {
@@ -248,7 +255,7 @@ func TestUnusedLabels(t *testing.T) {
 		b.exec(`UPDATE label_intents SET first_called_at = first_called_at - interval '120 hours'`)
 		b.exec(`UPDATE labels SET learned_by = 'lookup' WHERE label_id = $1`, recovered.ID)
 		b.after(4 * oneDay)
-		found, _, err := b.box.UnusedLabels(t.Context(), ownScope, UnusedFilter{}, Page{Limit: 10})
+		found, _, err := b.box.Unused.List(t.Context(), ownScope, tracking.Filter{}, query.Page{Limit: 10})
 		require.NoError(t, err)
 		require.Equal(t, recovered.ID, found[0].ID)
 		require.WithinDuration(t, found[1].RefundBy.Add(-5*oneDay), found[0].RefundBy, time.Hour)
@@ -258,47 +265,47 @@ func TestUnusedLabels(t *testing.T) {
 		t.Parallel()
 		b := setupTracking(t, 2, nil)
 		unused, held, foreign, voiding, scanned, notFound := b.buyWith(), b.buyWith(), b.buyWith(byOther), b.buyWith(), b.buyWith(), b.buyWith(inThreePieces)
-		b.buyWith(func(s *Submission) { s.Shipment.Service = "express" })
-		b.buyWith(func(s *Submission) { s.Shipment.Return = true })
-		b.buyWith(func(s *Submission) { s.Shipment.Billing = &carrier.Billing{} })
-		b.buyWith(func(s *Submission) { s.Shipment.ShipDate = time.Now().AddDate(0, 0, 6).Format(time.DateOnly) })
+		b.buyWith(func(s *accept.Submission) { s.Shipment.Service = "express" })
+		b.buyWith(func(s *accept.Submission) { s.Shipment.Return = true })
+		b.buyWith(func(s *accept.Submission) { s.Shipment.Billing = &carrier.Billing{} })
+		b.buyWith(func(s *accept.Submission) { s.Shipment.ShipDate = time.Now().AddDate(0, 0, 6).Format(time.DateOnly) })
 		b.account.scans[scanned.TrackingNo] = carrier.Scan{State: carrier.Scanned}
 		b.account.scans[notFound.TrackingNo] = carrier.Scan{State: carrier.ScanUnknown}
-		b.change(held, Change{Held: new(true)})
+		b.change(held, revise.Change{Held: new(true)})
 		b.after(oneDay)
-		require.Empty(t, b.unused(allScope, UnusedFilter{}))
+		require.Empty(t, b.unused(allScope, tracking.Filter{}))
 		b.after(3 * oneDay)
-		b.change(voiding, Change{Void: true})
-		require.Equal(t, idsOfLabels(unused, held), b.unused(ownScope, UnusedFilter{}))
-		require.Equal(t, idsOfLabels(unused, held, foreign), b.unused(allScope, UnusedFilter{Carrier: "sim"}))
-		require.Empty(t, b.unused(allScope, UnusedFilter{Carrier: "ups"}))
+		b.change(voiding, revise.Change{Void: true})
+		require.Equal(t, idsOfLabels(unused, held), b.unused(ownScope, tracking.Filter{}))
+		require.Equal(t, idsOfLabels(unused, held, foreign), b.unused(allScope, tracking.Filter{Carrier: "sim"}))
+		require.Empty(t, b.unused(allScope, tracking.Filter{Carrier: "ups"}))
 		require.Equal(t, "unknown", b.current(notFound).Scan.State)
 
 		b.exec(`UPDATE labels SET currency = 'EUR' WHERE label_id = $1`, foreign.ID)
-		totals, err := b.box.UnusedTotals(t.Context(), allScope, UnusedFilter{})
+		totals, err := b.box.Unused.Totals(t.Context(), allScope, tracking.Filter{})
 		require.NoError(t, err)
-		require.Equal(t, []UnusedTotal{{Currency: "EUR", Labels: 1, Cents: 600}, {Currency: "USD", Labels: 2, Cents: 1200}}, totals)
+		require.Equal(t, []tracking.Total{{Currency: "EUR", Labels: 1, Cents: 600}, {Currency: "USD", Labels: 2, Cents: 1200}}, totals)
 
 		b.pass(27 * oneDay)
-		require.Empty(t, b.unused(ownScope, UnusedFilter{}))
-		require.Len(t, b.unused(ownScope, UnusedFilter{Expired: true}), 2)
+		require.Empty(t, b.unused(ownScope, tracking.Filter{}))
+		require.Len(t, b.unused(ownScope, tracking.Filter{Expired: true}), 2)
 		b.after(oneDay)
-		require.Equal(t, VoidNone, b.current(unused).VoidState, "automatic voids are opt-in")
+		require.Equal(t, void.None, b.current(unused).VoidState, "automatic voids are opt-in")
 	})
 
 	t.Run("AreVoidedAutomaticallyOnlyAfterAFreshCheck", func(t *testing.T) {
 		t.Parallel()
-		b := setupTracking(t, 10, func(s *Tracking) { s.AutoVoidAfter = 5 * oneDay })
+		b := setupTracking(t, 10, func(s *tracking.Settings) { s.AutoVoidAfter = 5 * oneDay })
 		unused, held, scanned, notFound := b.buyWith(), b.buyWith(), b.buyWith(inThreePieces), b.buyWith(inThreePieces)
 		b.after(6 * oneDay)
-		require.Len(t, b.unused(ownScope, UnusedFilter{}), 4)
+		require.Len(t, b.unused(ownScope, tracking.Filter{}), 4)
 		require.Zero(t, b.count(voidJobs), "one check is not enough")
 		b.account.scans[scanned.Pieces.Numbers()[2]] = carrier.Scan{State: carrier.Scanned}
 		b.account.scans[notFound.Pieces.Numbers()[1]] = carrier.Scan{State: carrier.ScanUnknown}
-		b.account.onTrack = func() { b.change(held, Change{Held: new(true)}) }
+		b.account.onTrack = func() { b.change(held, revise.Change{Held: new(true)}) }
 		b.after(oneDay)
 		require.Equal(t, 1, b.count(voidJobs))
-		require.Equal(t, VoidRequested, b.current(unused).VoidState)
+		require.Equal(t, void.Requested, b.current(unused).VoidState)
 		timeline, err := b.box.Timeline(t.Context(), unused.CallerID, unused.IntentID)
 		require.NoError(t, err)
 		require.Equal(t, "unused", timeline[len(timeline)-1].Reason)
@@ -307,7 +314,7 @@ func TestUnusedLabels(t *testing.T) {
 
 	t.Run("AreNotVoidedOnAStaleCheckOrDuringARecovery", func(t *testing.T) {
 		t.Parallel()
-		b := setupTracking(t, 1, func(s *Tracking) { s.AutoVoidAfter = 3 * oneDay })
+		b := setupTracking(t, 1, func(s *tracking.Settings) { s.AutoVoidAfter = 3 * oneDay })
 		l := b.buyWith(inThreePieces)
 		b.after(4 * oneDay)
 		b.account.onTrack = func() { b.exec(`UPDATE tracking_accounts SET requests = 100`) }
@@ -320,7 +327,7 @@ func TestUnusedLabels(t *testing.T) {
 		require.Zero(t, b.count(voidJobs))
 		b.exec(`DELETE FROM recoveries`)
 		b.after(oneDay)
-		require.Equal(t, VoidRequested, b.current(l).VoidState)
+		require.Equal(t, void.Requested, b.current(l).VoidState)
 	})
 }
 
@@ -329,13 +336,13 @@ func TestHandoverGauges(t *testing.T) {
 	b := setupTracking(t, 1, nil)
 	registry := prometheus.NewRegistry()
 	b.box.cfg.Metrics = NewMetrics(registry)
-	require.NoError(t, b.box.Accounts().Register(t.Context(), "sim", 0))
+	require.NoError(t, b.box.Accounts.Register(t.Context(), "sim", 0))
 	c := &manifestCarrier{piecesCarrier: b.account.piecesCarrier}
 	m := &manifesting{testBundle: b.testBundle, account: c, manifests: b.box.Manifests(oneAccount{"sim", c})}
 	m.create(b.buyWith())
 	b.after(28 * oneDay)
 	b.exec(`UPDATE label_tracking SET next_at = now() - interval '2 days'`)
-	require.NoError(t, b.box.Gauge(t.Context()))
+	require.NoError(t, b.box.Maintenance.Gauge(t.Context()))
 	families, err := registry.Gather()
 	require.NoError(t, err)
 	sums := map[string]float64{}

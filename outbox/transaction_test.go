@@ -11,7 +11,12 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 
+	"waybill/outbox/accept"
 	"waybill/outbox/internal/txn"
+	"waybill/outbox/jobs"
+	"waybill/outbox/problem"
+	"waybill/outbox/query"
+	"waybill/outbox/revise"
 	"waybill/test/testdb"
 )
 
@@ -43,7 +48,7 @@ func TestTransaction(t *testing.T) {
 			_, _ = tx.Exec(ctx, `SELECT 1/0`) // swallowed, as nobody should
 			return nil
 		})
-		require.ErrorIs(t, err, ErrUnavailable)
+		require.ErrorIs(t, err, problem.ErrUnavailable)
 		require.Zero(t, b.count(`SELECT count(*) FROM pg_tables WHERE tablename = 'planted'`))
 		b.requireCleanPool()
 	})
@@ -58,12 +63,12 @@ func TestTransaction(t *testing.T) {
 			CREATE CONSTRAINT TRIGGER refuse AFTER INSERT ON label_intents DEFERRABLE INITIALLY DEFERRED
 			FOR EACH ROW EXECUTE FUNCTION refuse()`)
 		s := submission()
-		_, err := b.box.Accept(t.Context(), s)
+		_, err := b.box.Orders.Accept(t.Context(), s)
 		require.ErrorContains(t, err, "planted")
 		b.requireCleanPool()
 		require.Zero(t, b.count(`SELECT count(*) FROM idempotency_keys`))
 		b.exec(`DROP TRIGGER refuse ON label_intents`)
-		require.Equal(t, Accepted, b.accept(s).Kind)
+		require.Equal(t, accept.Accepted, b.accept(s).Kind)
 	})
 
 	t.Run("IsRolledBackThoughItsContextHasEnded", func(t *testing.T) {
@@ -157,29 +162,32 @@ func TestAServerThatVanishedWithoutAWord(t *testing.T) {
 
 	hole.closed.Store(true)
 	ends := map[string]func() error{
-		"accept": func() error { _, err := b.box.Accept(t.Context(), submission()); return err },
-		"lookup": func() error { _, err := b.box.Lookup(t.Context(), s.CallerID, s.Key, nil); return err },
+		"accept": func() error { _, err := b.box.Orders.Accept(t.Context(), submission()); return err },
+		"lookup": func() error {
+			_, err := b.box.Orders.Lookup(t.Context(), accept.Submission{CallerID: s.CallerID, Key: s.Key})
+			return err
+		},
 		"intent": func() error { _, err := b.box.Intent(t.Context(), s.CallerID, id); return err },
 		"key":    func() error { _, err := b.box.IntentByKey(t.Context(), s.CallerID, s.Key); return err },
 		"label":  func() error { _, err := b.box.Label(t.Context(), s.CallerID, id); return err },
 		"labels": func() error {
-			_, _, err := b.box.Labels(t.Context(), s.CallerID, LabelFilter{}, Page{Limit: 1})
+			_, _, err := b.box.Labels(t.Context(), s.CallerID, query.LabelFilter{}, query.Page{Limit: 1})
 			return err
 		},
 		"place": func() error {
-			_, _, err := b.box.Intents(t.Context(), s.CallerID, IntentFilter{InDoubt: true}, Page{After: id, Limit: 1})
+			_, _, err := b.box.Intents(t.Context(), s.CallerID, query.IntentFilter{InDoubt: true}, query.Page{After: id, Limit: 1})
 			return err
 		},
 		"revise": func() error {
-			_, err := b.box.Revise(t.Context(), s.CallerID, id, Change{}, nil)
+			_, err := b.box.Revisions.Revise(t.Context(), s.CallerID, id, revise.Change{}, nil)
 			return err
 		},
-		"bytes": func() error { _, err := b.box.Document(t.Context(), s.CallerID, id); return err },
-		"ring":  func() error { _, err := b.box.RequeueOrphans(t.Context()); return err },
-		"sweep": func() error { _, err := b.box.SweepKeys(t.Context()); return err },
-		"gauge": func() error { return b.box.Gauge(t.Context()) },
+		"bytes": func() error { _, _, err := b.box.Documents.Label(t.Context(), s.CallerID, id, 1); return err },
+		"ring":  func() error { _, err := requeueOrphans(t.Context(), b.box); return err },
+		"sweep": func() error { _, err := b.box.Maintenance.SweepKeys(t.Context()); return err },
+		"gauge": func() error { return b.box.Maintenance.Gauge(t.Context()) },
 		"job": func() error {
-			return b.buyer.Work(t.Context(), rung(BuyLabel{IntentID: id, Carrier: "whose?"}))
+			return b.buyer.Work(t.Context(), rung(jobs.BuyLabel{IntentID: id, Carrier: "whose?"}))
 		},
 	}
 	type end struct {
@@ -196,7 +204,7 @@ func TestAServerThatVanishedWithoutAWord(t *testing.T) {
 		case e := <-ended:
 			require.Error(t, e.err, e.what)
 			if e.what != "gauge" && e.what != "job" {
-				require.ErrorIs(t, e.err, ErrUnavailable, e.what)
+				require.ErrorIs(t, e.err, problem.ErrUnavailable, e.what)
 			}
 		case <-deadline:
 			t.Fatal("something waits for a server that is not there")
@@ -204,8 +212,8 @@ func TestAServerThatVanishedWithoutAWord(t *testing.T) {
 	}
 	hole.closed.Store(false)
 	require.Eventually(t, func() bool {
-		a, err := b.box.Accept(t.Context(), s)
-		return err == nil && a.Kind == InProgress
+		a, err := b.box.Orders.Accept(t.Context(), s)
+		return err == nil && a.Kind == accept.InProgress
 	}, 20*time.Second, 10*time.Millisecond)
 	require.NoError(t, b.work(id))
 }

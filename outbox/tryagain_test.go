@@ -5,17 +5,18 @@ import (
 	"errors"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	"github.com/riverqueue/river"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
 	"waybill/outbox/internal/intent"
-	"waybill/outbox/internal/machine"
-	"waybill/outbox/internal/query"
-	"waybill/outbox/internal/settle"
+	"waybill/outbox/machine"
+	"waybill/outbox/purchase"
+	"waybill/outbox/query"
+	"waybill/outbox/settle"
 )
 
 // TestADismissedLabelIsNoAnswer: a label was sold too dear, and somebody had another one bought. Its call is in doubt, and
@@ -40,7 +41,7 @@ func TestADismissedLabelIsNoAnswer(t *testing.T) {
 			c.sold[reference] = []carrier.Label{dear}
 			for range 2 {
 				require.Error(t, b.work(id), "there is something left to do")
-				require.Equal(t, SettledByLookup, b.row(id).SettledBy)
+				require.Equal(t, machine.SettledByLookup, b.row(id).SettledBy)
 			}
 			require.Equal(t, []string{"shp_1", "shp_2"}, c.made, "what was sold is not bought again")
 
@@ -49,7 +50,7 @@ func TestADismissedLabelIsNoAnswer(t *testing.T) {
 			c.sold[reference] = append(c.sold[reference], label)
 			b.age(id, time.Minute)
 			require.NoError(t, b.work(id))
-			require.Equal(t, Purchased, b.row(id).State)
+			require.Equal(t, machine.Purchased, b.row(id).State)
 			require.Equal(t, 1, b.count(`SELECT count(*) FROM labels WHERE tracking_no = 'T1'`))
 		})
 	}
@@ -67,9 +68,9 @@ func tooDear() carrier.Result {
 func (b *testBundle) again(id uuid.UUID) {
 	b.t.Helper()
 	row := b.row(id)
-	require.Equal(b.t, []any{InDoubt, SettledByPerson}, []any{row.State, row.SettledBy})
-	require.NoError(b.t, b.box.Settle(b.t.Context(), Settlement{
-		IntentID: id, Verdict: VerdictTryAgain, Attempts: row.Attempts, Actor: "jane", Why: "voided in the portal",
+	require.Equal(b.t, []any{machine.InDoubt, machine.SettledByPerson}, []any{row.State, row.SettledBy})
+	require.NoError(b.t, settleWithoutKey(b.t.Context(), b.box, settle.Settlement{
+		IntentID: id, Verdict: settle.TryAgain, Attempts: row.Attempts, Actor: "jane", Why: "voided in the portal",
 	}))
 }
 
@@ -82,7 +83,7 @@ func (b *testBundle) workOn(id uuid.UUID, most int) {
 			return
 		}
 		// A deferred order with an alternative is looked at again before any time passes.
-		if snooze, ok := errors.AsType[*river.JobSnoozeError](err); !ok || snooze.Duration > 0 || b.row(id).State != Pending {
+		if snooze, ok := errors.AsType[*river.JobSnoozeError](err); !ok || snooze.Duration > 0 || b.row(id).State != machine.Pending {
 			b.age(id, time.Minute)
 		}
 	}
@@ -103,7 +104,7 @@ func TestAKeyThatIsUsedUp(t *testing.T) {
 			require.NoError(t, b.work(id))
 			b.again(id)
 			require.NoError(t, b.work(id))
-			require.Equal(t, Purchased, b.row(id).State)
+			require.Equal(t, machine.Purchased, b.row(id).State)
 			keys := b.carrier.keys()
 			require.NotEqual(t, keys[0], keys[1])
 			require.Equal(t, 1, b.count(`SELECT count(*) FROM labels WHERE carrier_key = $1`, keys[1]))
@@ -127,7 +128,7 @@ func TestAVoidLabelThatTheKeyBringsBack(t *testing.T) {
 	b.again(id)
 	delete(b.carrier.sold, query.Reference(s.Parcel))
 	b.workOn(id, 5)
-	require.Equal(t, Purchased, b.row(id).State)
+	require.Equal(t, machine.Purchased, b.row(id).State)
 	require.Zero(t, b.count(`SELECT count(*) FROM labels WHERE carrier_label_id = $1`, sold[0].ID), "a void label is on the parcel")
 	keys := b.carrier.keys()
 	require.Equal(t, keys[0], keys[1])
@@ -150,7 +151,7 @@ func TestADismissedLabelProvesNothing(t *testing.T) {
 			b.again(id)
 			b.workOn(id, 5)
 			require.Equal(t, 1, b.carrier.charges())
-			require.Equal(t, SettledByPerson, b.row(id).SettledBy)
+			require.Equal(t, machine.SettledByPerson, b.row(id).SettledBy)
 		})
 	}
 }
@@ -197,7 +198,7 @@ func TestADismissedLabelIsToldOfAgain(t *testing.T) {
 		}
 		require.NoError(t, b.work(id))
 		b.workOn(id, 5)
-		require.Equal(t, Purchased, b.row(id).State)
+		require.Equal(t, machine.Purchased, b.row(id).State)
 	})
 	t.Run("AndTheNextKeyStillProtects", func(t *testing.T) {
 		t.Parallel()
@@ -229,7 +230,7 @@ func TestCalledAgainWithANewBudget(t *testing.T) {
 	b.workOn(id, 3)
 	b.again(id)
 	b.workOn(id, 3)
-	require.Equal(t, Purchased, b.row(id).State)
+	require.Equal(t, machine.Purchased, b.row(id).State)
 }
 
 // strictKeys is a two-step carrier like USPS: what was prepared is in the order's bytes, and a key that comes with other
@@ -254,12 +255,12 @@ func TestWhatIsMadeAnewHasANewKey(t *testing.T) {
 	b, two, _ := setupTwoSteps(t)
 	two.caps = keyed
 	c := &strictKeys{twoStepCarrier: two, bytes: map[string]string{}}
-	b.use(map[string]Account{"sim": {Carrier: c, Timeout: b.box.cfg.Lease / 3}})
+	b.use(map[string]purchase.Account{"sim": {Carrier: c, Timeout: b.box.cfg.Lease / 3}})
 	c.will(reply{answer: tooDear()})
 	id := b.attempted()
 	b.again(id)
 	b.workEvery(id, time.Minute, 5)
-	require.Equal(t, Purchased, b.row(id).State)
+	require.Equal(t, machine.Purchased, b.row(id).State)
 }
 
 // TestAMismatchThatNobodyHasDealtWith: somebody takes silence for proof, and only then it shows that the key was used.
@@ -274,7 +275,7 @@ func TestAMismatchThatNobodyHasDealtWith(t *testing.T) {
 	b.again(id)
 	b.workEvery(id, time.Minute, 5)
 	require.Equal(t, 1, b.carrier.charges())
-	require.Equal(t, SettledByPerson, b.row(id).SettledBy)
+	require.Equal(t, machine.SettledByPerson, b.row(id).SettledBy)
 	keys := b.carrier.keys()
 	require.Equal(t, keys[0], keys[1], "the key protects whoever is wrong")
 }
@@ -316,9 +317,9 @@ func (datedCarrier) Prepare(context.Context, carrier.Purchase) carrier.Preparati
 func TestTheKeySurvivesARestore(t *testing.T) {
 	t.Parallel()
 	b := setup(t, keyed)
-	b.use(map[string]Account{"sim": {Carrier: datedCarrier{b.carrier}, Timeout: b.box.cfg.Lease / 3}})
+	b.use(map[string]purchase.Account{"sim": {Carrier: datedCarrier{b.carrier}, Timeout: b.box.cfg.Lease / 3}})
 	id := b.attempted()
-	require.Equal(t, Purchased, b.row(id).State)
+	require.Equal(t, machine.Purchased, b.row(id).State)
 	b.forget(id)
 	b.recover(b.clock())
 	require.NoError(t, b.work(id))
@@ -335,7 +336,7 @@ func TestALateLabelOfAnEarlierKey(t *testing.T) {
 			t.Parallel()
 			b := setup(t, keyed)
 			if twoSteps {
-				b.use(map[string]Account{
+				b.use(map[string]purchase.Account{
 					"sim": {Carrier: &twoStepCarrier{fakeCarrier: b.carrier}, Timeout: b.box.cfg.Lease / 3},
 				})
 			}
@@ -364,19 +365,18 @@ func TestALateLabelOfAnEarlierKey(t *testing.T) {
 }
 
 // completeDuring applies a settlement and makes the late result wait for its lock.
-func (b *testBundle) completeDuring(s Settlement, late intent.Result) intent.Completion {
+func (b *testBundle) completeDuring(s settle.Settlement, late intent.Result) intent.Completion {
 	b.t.Helper()
 	got := make(chan intent.Completion, 1)
-	service := b.box.settlements
-	service.Complete = func(ctx context.Context, tx pgx.Tx, d settle.Decision) error {
+	service := settle.NewService(b.box.txn, b.box.river, b.box.changes, func(ctx context.Context, tx pgx.Tx, d settle.Decision) error {
 		go func() {
 			c, _ := b.box.intents.TryComplete(context.WithoutCancel(ctx), late)
 			got <- c
 		}()
 		b.awaitLock()
-		return b.box.settlements.Complete(ctx, tx, d)
-	}
-	_, err := service.Settle(b.t.Context(), SettlementKey{}, s, nil)
+		return b.box.intents.ConcludeSettlement(ctx, tx, d)
+	})
+	_, err := service.Settle(b.t.Context(), settle.Key{}, s, nil)
 	require.NoError(b.t, err)
 	return <-got
 }
@@ -386,9 +386,9 @@ func TestDismissedWhileItsCallWaits(t *testing.T) {
 	t.Parallel()
 	b := setup(t, byLookup)
 	id, late := b.shownVoid()
-	require.Equal(t, SettledByPerson, b.row(id).SettledBy)
+	require.Equal(t, machine.SettledByPerson, b.row(id).SettledBy)
 
-	s := Settlement{IntentID: id, Verdict: VerdictTryAgain, Attempts: b.row(id).Attempts, Actor: "jane", Why: "it is void"}
+	s := settle.Settlement{IntentID: id, Verdict: settle.TryAgain, Attempts: b.row(id).Attempts, Actor: "jane", Why: "it is void"}
 	require.Equal(t, intent.Dismissed, b.completeDuring(s, late))
 	require.Zero(t, b.row(id).Labels, "a void label is on the parcel")
 }
@@ -404,7 +404,7 @@ func TestSoldWhileSomebodySettles(t *testing.T) {
 	b.expireLease(id)
 	b.carrier.findErr = carrier.ErrNoLookup
 	require.NoError(t, b.work(id))
-	require.Equal(t, SettledByPerson, b.row(id).SettledBy)
+	require.Equal(t, machine.SettledByPerson, b.row(id).SettledBy)
 	b.carrier.findErr = nil
 	attempts := b.row(id).Attempts
 	settled := make(chan error, 1)
@@ -413,14 +413,14 @@ func TestSoldWhileSomebodySettles(t *testing.T) {
 			return err
 		}
 		go func() {
-			settled <- b.box.Settle(context.WithoutCancel(ctx), Settlement{
-				IntentID: id, Verdict: VerdictTryAgain, Attempts: attempts, Actor: "jane", Why: "nothing in the portal",
+			settled <- settleWithoutKey(context.WithoutCancel(ctx), b.box, settle.Settlement{
+				IntentID: id, Verdict: settle.TryAgain, Attempts: attempts, Actor: "jane", Why: "nothing in the portal",
 			})
 		}()
 		b.awaitLock()
 		return nil
 	}))
-	require.ErrorIs(t, <-settled, ErrNotSettleable)
+	require.ErrorIs(t, <-settled, settle.ErrNotSettleable)
 	b.workOn(id, 5)
 	require.Zero(t, b.carrier.charges(), "T0 was sold, nobody knows of it, and another is bought")
 }
@@ -448,9 +448,9 @@ func TestSoldWhileAnotherLateAnswerCommits(t *testing.T) {
 		require.Equal(t, intent.Fenced, got)
 		return err
 	}))
-	require.ErrorIs(t, b.box.Settle(t.Context(), Settlement{
-		IntentID: id, Verdict: VerdictTryAgain, Attempts: seen.Attempts, Actor: "jane", Why: "nothing in the portal",
-	}), ErrNotSettleable)
+	require.ErrorIs(t, settleWithoutKey(t.Context(), b.box, settle.Settlement{
+		IntentID: id, Verdict: settle.TryAgain, Attempts: seen.Attempts, Actor: "jane", Why: "nothing in the portal",
+	}), settle.ErrNotSettleable)
 }
 
 // TestSoldWhileSomebodyGivesUp: somebody gives an intent up while a call tells that it sold a label after all.
@@ -461,7 +461,7 @@ func TestSoldWhileSomebodyGivesUp(t *testing.T) {
 	first := b.claim(id)
 	b.expireLease(id)
 	require.NoError(t, b.work(id), "left to a person")
-	s := Settlement{IntentID: id, Verdict: VerdictGiveUp, Attempts: b.row(id).Attempts, Actor: "jane", Why: "nothing in the portal"}
+	s := settle.Settlement{IntentID: id, Verdict: settle.GiveUp, Attempts: b.row(id).Attempts, Actor: "jane", Why: "nothing in the portal"}
 	require.Equal(t, intent.TooLate, b.completeDuring(s, b.soldTooDear(first, blind)), "reconciliation tells only of what came after the end")
 }
 
@@ -474,7 +474,7 @@ func TestAnOpenCallKeepsItsKey(t *testing.T) {
 	c.will(reply{charge: true, answer: unknown}, reply{answer: carrier.Result{Outcome: carrier.NotBought, Renew: true}})
 	_, id := b.accepted()
 	b.workOn(id, 5)
-	require.Equal(t, Purchased, b.row(id).State)
+	require.Equal(t, machine.Purchased, b.row(id).State)
 	require.Equal(t, 1, c.charges())
 	require.Len(t, c.keys(), 3)
 	require.Equal(t, c.keys()[0], c.keys()[2])

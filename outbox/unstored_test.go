@@ -4,14 +4,15 @@ import (
 	"context"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
 
 	"waybill/carrier"
 	"waybill/outbox/internal/dispatch/policy"
+	"waybill/outbox/machine"
 	"waybill/test/testdb"
 )
 
@@ -77,7 +78,7 @@ func TestRefusedLabelsUseTheDoubtBudget(t *testing.T) {
 			b.resume("sim")
 			trial := b.released()[0]
 			require.NoError(t, b.work(trial))
-			require.Equal(t, Purchased, b.row(trial).State)
+			require.Equal(t, machine.Purchased, b.row(trial).State)
 			require.NotEmpty(t, b.released())
 		})
 	}
@@ -98,7 +99,7 @@ func TestAKeyedAccountKeepsSellingIfItsLabelsCanBeRecovered(t *testing.T) {
 	for _, id := range ids {
 		b.expireLease(id)
 		require.NoError(t, b.work(id))
-		require.Equal(t, Purchased, b.row(id).State)
+		require.Equal(t, machine.Purchased, b.row(id).State)
 	}
 	require.Equal(t, len(ids), b.carrier.charges())
 }
@@ -180,7 +181,7 @@ func TestALabelThatIsRefusedBeyondItsLeaseIsKeptForReview(t *testing.T) {
 			require.NoError(t, other.work(id))
 			clock.pass(2 * time.Minute)
 			require.Eventually(t, func() bool { return b.unstored() == 1 }, time.Minute, time.Millisecond)
-			require.Equal(t, SettledByPerson, b.row(id).SettledBy)
+			require.Equal(t, machine.SettledByPerson, b.row(id).SettledBy)
 			require.Equal(t, 1, b.count(`
 				SELECT count(*) FROM carrier_calls AS c JOIN kept_documents AS k USING (intent_id, tracking_no) WHERE c.outcome = 'bought'`))
 
@@ -190,7 +191,7 @@ func TestALabelThatIsRefusedBeyondItsLeaseIsKeptForReview(t *testing.T) {
 			} else {
 				b.stopRefusing()
 				require.NoError(t, <-result)
-				require.Equal(t, Purchased, b.row(id).State)
+				require.Equal(t, machine.Purchased, b.row(id).State)
 				require.Equal(t, 1, b.count(`SELECT count(*) FROM label_documents`))
 			}
 			require.InDelta(t, 1, b.unstored(), 0)

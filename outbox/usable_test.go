@@ -3,15 +3,23 @@ package outbox
 import (
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/rivertype"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/document"
-	"waybill/outbox/internal/query"
+	"waybill/outbox/accept"
+	"waybill/outbox/accountstate"
+	"waybill/outbox/jobs"
+	"waybill/outbox/machine"
+	"waybill/outbox/problem"
+	"waybill/outbox/purchase"
+	"waybill/outbox/query"
+	"waybill/outbox/revise"
+	"waybill/outbox/settle"
+	"waybill/storage/document"
 )
 
 func pdfOf(text string) carrier.Document {
@@ -19,7 +27,7 @@ func pdfOf(text string) carrier.Document {
 }
 
 func unpricedSale() reply {
-	id := uuid.NewString()
+	id := uuid.New().String()
 	return reply{answer: carrier.Result{Outcome: carrier.Bought, Label: &carrier.Label{
 		ID: id, TrackingNo: id, Cost: carrier.Money{Currency: "USD"}, CostUnknown: true, Document: pdfOf(id),
 	}}}
@@ -33,13 +41,13 @@ func TestTestLabelsMayShareAnID(t *testing.T) {
 		sale.answer.Label.ID, sale.answer.Label.TrackingNo, sale.answer.Label.Test = "SAME", "SAME", true
 		b.carrier.will(sale)
 		s, label := b.bought()
-		doc, err := b.box.Document(t.Context(), s.CallerID, label.ID)
+		doc, _, err := b.box.Documents.Label(t.Context(), s.CallerID, label.ID, 1)
 		require.NoError(t, err)
 		require.Equal(t, sale.answer.Label.Document, doc)
 
-		b.change(label, Change{Void: true})
-		require.NoError(t, b.box.NewVoider(b.buyer.worker.Accounts).Work(t.Context(), &river.Job[VoidLabel]{
-			JobRow: &rivertype.JobRow{}, Args: VoidLabel{LabelID: label.ID, Carrier: "sim"},
+		b.change(label, revise.Change{Void: true})
+		require.NoError(t, b.box.NewVoider(b.buyer.Accounts).Work(t.Context(), &river.Job[jobs.VoidLabel]{
+			JobRow: &rivertype.JobRow{}, Args: jobs.VoidLabel{LabelID: label.ID, Carrier: "sim"},
 		}))
 		require.Equal(t, "SAME", b.carrier.voids[i].LabelID)
 		require.True(t, b.carrier.voids[i].Test)
@@ -62,7 +70,7 @@ func TestPriceLimitHoldsForAnUnpricedLabel(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b := setup(t, canVoid(blind))
-			b.use(map[string]Account{"sim": {Carrier: quoting{b.carrier, "sim", tt.quote}, Timeout: time.Second}})
+			b.use(map[string]purchase.Account{"sim": {Carrier: quoting{b.carrier, "sim", tt.quote}, Timeout: time.Second}})
 			s := submission()
 			s.Shipment.MaxCostCents, s.Shipment.PayOnUse = tt.limit, tt.payOnUse
 			id := b.accept(s).IntentID
@@ -72,8 +80,8 @@ func TestPriceLimitHoldsForAnUnpricedLabel(t *testing.T) {
 				require.Contains(t, string(b.accept(s).Body), `"cost_unknown":true`)
 				return
 			}
-			require.Contains(t, b.requireEnded(s, EndOverPrice), "max_cost_cents could not be checked")
-			b.requireDiscarded(id, EndOverPrice)
+			require.Contains(t, b.requireEnded(s, machine.EndOverPrice), "max_cost_cents could not be checked")
+			b.requireDiscarded(id, machine.EndOverPrice)
 		})
 	}
 }
@@ -92,7 +100,7 @@ func TestSpendLimitHoldsForUnpricedLabels(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b := setupSpend(t, blind, 1800)
-			b.use(map[string]Account{"sim": {Carrier: quoting{b.carrier, "sim", tt.quote}, Timeout: time.Second}})
+			b.use(map[string]purchase.Account{"sim": {Carrier: quoting{b.carrier, "sim", tt.quote}, Timeout: time.Second}})
 			for range tt.priced {
 				b.attempted()
 			}
@@ -101,13 +109,13 @@ func TestSpendLimitHoldsForUnpricedLabels(t *testing.T) {
 				b.attempted()
 			}
 			require.Equal(t, "spend_limit", b.waiting(b.parked()).Reason)
-			b.requireSpend(AccountSpendLimit, int64(600*tt.priced), int64(1800-600*tt.priced))
+			b.requireSpend(accountstate.SpendLimit, int64(600*tt.priced), int64(1800-600*tt.priced))
 		})
 	}
 }
 
 // wrongService leaves an order in review, with a label that the carrier cannot print again.
-func (b *testBundle) wrongService(s Submission, reference string, pieces ...carrier.LabelPiece) uuid.UUID {
+func (b *testBundle) wrongService(s accept.Submission, reference string, pieces ...carrier.LabelPiece) uuid.UUID {
 	b.t.Helper()
 	id := b.accept(s).IntentID
 	label := *charged(id, "").Label
@@ -115,22 +123,22 @@ func (b *testBundle) wrongService(s Submission, reference string, pieces ...carr
 	label.Document, label.Forms = pdfOf("GRD9"), []carrier.Form{invoiceForm()}
 	b.carrier.will(reply{answer: carrier.Result{Outcome: carrier.Unknown, Code: "wrong_service", Label: &label}})
 	require.NoError(b.t, b.work(id))
-	require.Equal(b.t, SettledByPerson, b.row(id).SettledBy)
+	require.Equal(b.t, machine.SettledByPerson, b.row(id).SettledBy)
 	return id
 }
 
 func (b *testBundle) keptAfterSweep() int {
 	b.t.Helper()
-	b.must(b.box.SweepKeys(b.t.Context()))
+	b.must(b.box.Maintenance.SweepKeys(b.t.Context()))
 	return b.count(`SELECT count(*) FROM kept_documents`)
 }
 
-func (b *testBundle) settleAndFetch(s Settlement) uuid.UUID {
+func (b *testBundle) settleAndFetch(s settle.Settlement) uuid.UUID {
 	b.t.Helper()
-	require.NoError(b.t, b.box.Settle(b.t.Context(), s))
+	require.NoError(b.t, settleWithoutKey(b.t.Context(), b.box, s))
 	require.Positive(b.t, b.keptAfterSweep(), "the download may need them")
 	id := b.intent(s.IntentID).LabelID
-	require.NoError(b.t, fetchOnce(b.t, b.box.NewFetcher(b.buyer.worker.Accounts), id))
+	require.NoError(b.t, fetchOnce(b.t, b.box.NewFetcher(b.buyer.Accounts), id))
 	require.Zero(b.t, b.keptAfterSweep())
 	return id
 }
@@ -146,10 +154,10 @@ func TestDocumentsAreKeptForTheReview(t *testing.T) {
 		require.NoError(t, err)
 		require.Equal(t, "express", timeline[0].Service)
 		label := b.settleAndFetch(charged(id, b.carrier.Account()))
-		doc, err := b.box.Document(t.Context(), s.CallerID, label)
+		doc, _, err := b.box.Documents.Label(t.Context(), s.CallerID, label, 1)
 		require.NoError(t, err)
 		require.Equal(t, pdfOf("GRD9"), doc)
-		doc, err = b.box.Form(t.Context(), s.CallerID, label, 1)
+		doc, err = b.box.Documents.Form(t.Context(), s.CallerID, label, 1)
 		require.NoError(t, err)
 		require.Equal(t, invoiceForm().Document, doc)
 	})
@@ -162,7 +170,7 @@ func TestDocumentsAreKeptForTheReview(t *testing.T) {
 		settlement.Label.Pieces = []carrier.LabelPiece{{TrackingNo: "GRD9"}, {TrackingNo: "C"}, {TrackingNo: "B"}}
 		label := b.settleAndFetch(settlement)
 		for i, p := range settlement.Label.Pieces {
-			doc, err := b.box.Documents().Load(t.Context(), label, document.PieceFile(i+1))
+			doc, err := b.box.Documents.Files.Load(t.Context(), label, document.PieceFile(i+1))
 			require.NoError(t, err)
 			require.Equal(t, pdfOf(p.TrackingNo), doc)
 		}
@@ -172,7 +180,7 @@ func TestDocumentsAreKeptForTheReview(t *testing.T) {
 		b, s := setup(t, blind), submission()
 		settlement := charged(b.wrongService(s, query.Reference(s.Parcel)), b.carrier.Account())
 		settlement.Label.TrackingNo = "OTHER"
-		require.ErrorIs(t, b.documentError(b.settleAndFetch(settlement)), ErrNotFound)
+		require.ErrorIs(t, b.documentError(b.settleAndFetch(settlement)), problem.ErrNotFound)
 	})
 	t.Run("UnlessTheyAreAnotherOrders", func(t *testing.T) {
 		t.Parallel()
@@ -183,8 +191,8 @@ func TestDocumentsAreKeptForTheReview(t *testing.T) {
 	t.Run("UntilTheOrderIsErased", func(t *testing.T) {
 		t.Parallel()
 		b, s := setup(t, blind), submission()
-		require.NoError(t, b.box.Settle(t.Context(), charged(b.wrongService(s, query.Reference(s.Parcel)), b.carrier.Account())))
-		b.must(b.box.EraseOrder(t.Context(), s.Parcel.Shop, s.Parcel.Order(), "ops", "a request"))
+		require.NoError(t, settleWithoutKey(t.Context(), b.box, charged(b.wrongService(s, query.Reference(s.Parcel)), b.carrier.Account())))
+		b.must(b.box.Maintenance.EraseOrder(t.Context(), s.Parcel.Shop, s.Parcel.Order(), "ops", "a request"))
 		require.Zero(t, b.count(`SELECT count(*) FROM kept_documents`))
 	})
 }

@@ -4,13 +4,13 @@ import (
 	"context"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/outbox/internal/purchase"
-	"waybill/outbox/internal/void"
+	"waybill/outbox/purchase"
+	"waybill/outbox/void"
 )
 
 const voidFailures = `SELECT max(void_failures) FROM labels`
@@ -64,7 +64,7 @@ func TestVoidRetries(t *testing.T) {
 		v.carrier.voidAnswers = []carrier.VoidResult{unknown}
 		requireSnooze(t, v.work(was.ID))
 		require.NoError(t, v.work(was.ID))
-		require.Equal(t, VoidVoided, v.now(was.ID).VoidState)
+		require.Equal(t, void.Voided, v.now(was.ID).VoidState)
 	})
 
 	// Each attempt here is the first of its job.
@@ -75,9 +75,9 @@ func TestVoidRetries(t *testing.T) {
 		v.exec(`UPDATE labels SET void_failures = $1`, void.Retries.Attempts-2)
 		v.carrier.voidAnswers = []carrier.VoidResult{unknown, unknown}
 		require.GreaterOrEqual(t, requireSnooze(t, v.work(was.ID)), 30*time.Minute)
-		require.Equal(t, VoidRequested, v.now(was.ID).VoidState)
+		require.Equal(t, void.Requested, v.now(was.ID).VoidState)
 		require.NoError(t, v.work(was.ID))
-		require.Equal(t, VoidInDoubt, v.now(was.ID).VoidState)
+		require.Equal(t, void.InDoubt, v.now(was.ID).VoidState)
 		require.Len(t, v.carrier.voids, 2)
 	})
 
@@ -90,7 +90,7 @@ func TestVoidRetries(t *testing.T) {
 		requireRetry(t, v.work(was.ID))
 		requireSnooze(t, v.work(was.ID))
 		require.Len(t, v.carrier.voids, 1)
-		require.Equal(t, VoidRequested, v.now(was.ID).VoidState)
+		require.Equal(t, void.Requested, v.now(was.ID).VoidState)
 		require.Equal(t, void.Retries.Attempts-1, v.count(voidFailures))
 	})
 
@@ -101,7 +101,7 @@ func TestVoidRetries(t *testing.T) {
 		label := b.buyWith()
 		account := accounts["sim"]
 		account.Carrier = overTheLimit{b.carrier}
-		v := &voiding{testBundle: b, order: submission(), voider: b.box.NewVoider(map[string]Account{"sim": account})}
+		v := &voiding{testBundle: b, order: submission(), voider: b.box.NewVoider(map[string]purchase.Account{"sim": account})}
 		v.ask(label.ID)
 		for range 2 {
 			b.nextSlot()
@@ -132,21 +132,21 @@ func TestVoidRetries(t *testing.T) {
 		requireSnooze(t, v.work(sent.ID))
 		v.ageLabels()
 		v.exec(`UPDATE labels SET void_requested_at = bought_at`)
-		for id, want := range map[uuid.UUID]string{unsent.ID: VoidRefused, sent.ID: VoidInDoubt} {
+		for id, want := range map[uuid.UUID]string{unsent.ID: void.Refused, sent.ID: void.InDoubt} {
 			require.NoError(t, v.work(id))
 			require.Equal(t, want, v.now(id).VoidState)
 			require.Contains(t, v.now(id).VoidMessage, "too long after the purchase")
 		}
 		v.ask(sent.ID)
 		require.NoError(t, v.work(sent.ID))
-		require.Equal(t, VoidRefused, v.now(sent.ID).VoidState)
+		require.Equal(t, void.Refused, v.now(sent.ID).VoidState)
 		require.Len(t, v.carrier.voids, 1)
 	})
 
 	t.Run("NameAWindowThatHasPassed", func(t *testing.T) {
 		t.Parallel()
 		v, _ := setupVoiding(t)
-		v.voider = v.box.NewVoider(map[string]Account{"sim": {Carrier: windowCarrier{v.carrier}, Timeout: v.box.cfg.Lease / 3}})
+		v.voider = v.box.NewVoider(map[string]purchase.Account{"sim": {Carrier: windowCarrier{v.carrier}, Timeout: v.box.cfg.Lease / 3}})
 		for _, tt := range []struct {
 			days   int
 			result carrier.VoidResult
@@ -168,7 +168,7 @@ func TestVoidRetries(t *testing.T) {
 
 func TestVoidThatTheCarrierNeverSawCanBeRequestedAgain(t *testing.T) {
 	t.Parallel()
-	for code, want := range map[string]string{"not_offered": VoidRequested, "in_transit": VoidRefused} {
+	for code, want := range map[string]string{"not_offered": void.Requested, "in_transit": void.Refused} {
 		v, label := setupVoiding(t)
 		v.carrier.voidAnswers = []carrier.VoidResult{{State: carrier.VoidRefused, Code: code}}
 		v.ask(label.ID)

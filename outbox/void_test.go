@@ -5,37 +5,44 @@ import (
 	"context"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/rivertype"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/internal/operations/audit"
+	"waybill/outbox/accept"
 	"waybill/outbox/internal/intent"
+	"waybill/outbox/jobs"
+	"waybill/outbox/problem"
+	"waybill/outbox/purchase"
+	"waybill/outbox/query"
+	"waybill/outbox/revise"
+	"waybill/outbox/void"
+	"waybill/storage/audit"
 )
 
 // voiding is a bundle with a label that was bought, and a worker that voids.
 type voiding struct {
 	*testBundle
 
-	order  Submission
-	voider *Voider
+	order  accept.Submission
+	voider *void.Voider
 }
 
-func setupVoiding(t *testing.T) (*voiding, Label) {
+func setupVoiding(t *testing.T) (*voiding, query.Label) {
 	t.Helper()
 	b := setup(t, keyed)
 	s, label := b.bought()
-	accounts := map[string]Account{"sim": {Carrier: b.carrier, Timeout: b.box.cfg.Lease / 3}}
+	accounts := map[string]purchase.Account{"sim": {Carrier: b.carrier, Timeout: b.box.cfg.Lease / 3}}
 	return &voiding{testBundle: b, order: s, voider: b.box.NewVoider(accounts)}, label
 }
 
 // ask asks for the void as the label's caller.
-func (v *voiding) ask(id uuid.UUID) Label {
+func (v *voiding) ask(id uuid.UUID) query.Label {
 	v.t.Helper()
-	label, err := v.box.Revise(v.t.Context(), v.order.CallerID, id, Change{Void: true}, nil)
+	label, err := v.box.Revisions.Revise(v.t.Context(), v.order.CallerID, id, revise.Change{Void: true}, nil)
 	require.NoError(v.t, err)
 	return label
 }
@@ -43,8 +50,8 @@ func (v *voiding) ask(id uuid.UUID) Label {
 func (v *voiding) work(id uuid.UUID) error { return v.workAttempt(id, 1) }
 
 func (v *voiding) workAttempt(id uuid.UUID, attempt int) error {
-	return v.voider.Work(v.t.Context(), &river.Job[VoidLabel]{
-		JobRow: &rivertype.JobRow{ID: 1, Attempt: attempt}, Args: VoidLabel{LabelID: id, Carrier: "sim"},
+	return v.voider.Work(v.t.Context(), &river.Job[jobs.VoidLabel]{
+		JobRow: &rivertype.JobRow{ID: 1, Attempt: attempt}, Args: jobs.VoidLabel{LabelID: id, Carrier: "sim"},
 	})
 }
 
@@ -70,16 +77,16 @@ func TestVoid(t *testing.T) {
 		v, was := setupVoiding(t)
 		for range 3 {
 			now := v.ask(was.ID)
-			require.Equal(t, VoidRequested, now.VoidState)
-			require.EqualValues(t, FirstRevision+1, now.Revision)
+			require.Equal(t, void.Requested, now.VoidState)
+			require.EqualValues(t, query.FirstRevision+1, now.Revision)
 		}
 		require.Equal(t, 1, v.count(voidJobs))
 		require.NoError(t, v.work(was.ID))
 		require.NoError(t, v.work(was.ID), "a job that comes again finds nothing to do")
 		require.Len(t, v.carrier.voids, 1)
 		now := v.ask(was.ID)
-		require.Equal(t, VoidVoided, now.VoidState)
-		require.EqualValues(t, FirstRevision+2, now.Revision)
+		require.Equal(t, void.Voided, now.VoidState)
+		require.EqualValues(t, query.FirstRevision+2, now.Revision)
 		require.Equal(t, 1, v.count(`SELECT count(*) FROM labels WHERE voided_at IS NOT NULL`))
 		require.Equal(t, []string{"voided"}, v.events(was.IntentID))
 	})
@@ -104,7 +111,7 @@ func TestVoid(t *testing.T) {
 		v.ask(was.ID)
 		require.NoError(t, v.work(was.ID))
 		now := v.ask(was.ID)
-		require.Equal(t, VoidRefused, now.VoidState)
+		require.Equal(t, void.Refused, now.VoidState)
 		require.Equal(t, "label_already_used", now.VoidCode)
 		require.Equal(t, "used  at a dock", now.VoidMessage)
 		require.NoError(t, v.work(was.ID))
@@ -117,7 +124,7 @@ func TestVoid(t *testing.T) {
 		v.carrier.voidAnswers = []carrier.VoidResult{{State: carrier.VoidRefused}, {State: carrier.VoidUnknown}}
 		v.ask(was.ID)
 		require.NoError(t, v.work(was.ID))
-		_, err := v.box.Revise(audit.AsOperator(t.Context()), v.order.CallerID, was.ID, Change{Void: true}, nil)
+		_, err := v.box.Revisions.Revise(audit.AsOperator(t.Context()), v.order.CallerID, was.ID, revise.Change{Void: true}, nil)
 		require.NoError(t, err)
 		require.Error(t, v.work(was.ID))
 		require.NoError(t, v.work(was.ID))
@@ -132,10 +139,10 @@ func TestVoid(t *testing.T) {
 		v.carrier.voidAnswers = []carrier.VoidResult{{State: carrier.VoidUnknown, Code: "timeout"}, {State: carrier.VoidUnknown}}
 		v.ask(was.ID)
 		require.ErrorContains(t, v.work(was.ID), "timeout")
-		require.Equal(t, VoidRequested, v.label(v.order.CallerID, was.ID).VoidState)
+		require.Equal(t, void.Requested, v.label(v.order.CallerID, was.ID).VoidState)
 		require.Error(t, v.work(was.ID))
 		require.NoError(t, v.work(was.ID))
-		require.Equal(t, VoidVoided, v.label(v.order.CallerID, was.ID).VoidState)
+		require.Equal(t, void.Voided, v.label(v.order.CallerID, was.ID).VoidState)
 		require.Equal(t, []string{"unknown", "unknown", "voided"}, v.events(was.IntentID))
 	})
 
@@ -165,7 +172,7 @@ func TestVoid(t *testing.T) {
 					err := v.workAttempt(was.ID, attempt+1)
 					require.Equal(t, attempt+1 < len(tt.want), err != nil, "%v", err)
 				}
-				require.Equal(t, VoidVoided, v.now(was.ID).VoidState)
+				require.Equal(t, void.Voided, v.now(was.ID).VoidState)
 				require.Equal(t, tt.want, v.events(was.IntentID))
 			})
 		}
@@ -179,10 +186,10 @@ func TestVoid(t *testing.T) {
 		v.carrier.voidAnswers = []carrier.VoidResult{{State: carrier.VoidRefused, Code: "cancelled"}}
 		v.ask(was.ID)
 		v.failLastAttempt(was.ID)
-		require.Equal(t, VoidInDoubt, v.now(was.ID).VoidState)
+		require.Equal(t, void.InDoubt, v.now(was.ID).VoidState)
 		v.ask(was.ID)
 		require.NoError(t, v.workAttempt(was.ID, 1), "a job of its own")
-		require.Equal(t, VoidVoided, v.now(was.ID).VoidState)
+		require.Equal(t, void.Voided, v.now(was.ID).VoidState)
 	})
 
 	t.Run("HasNoShipmentAfterErasure", func(t *testing.T) {
@@ -222,14 +229,14 @@ func TestVoid(t *testing.T) {
 		v.ask(was.ID)
 		v.failLastAttempt(was.ID)
 		require.Equal(t, "timeout", v.now(was.ID).VoidCode)
-		require.Equal(t, VoidInDoubt, v.label(v.order.CallerID, was.ID).VoidState)
-		require.NoError(t, v.box.Gauge(t.Context()))
-		require.InDelta(t, 1, value(v.box.cfg.Metrics.gauges.Voids.WithLabelValues(VoidInDoubt)), 0)
-		require.Equal(t, VoidRequested, v.ask(was.ID).VoidState)
+		require.Equal(t, void.InDoubt, v.label(v.order.CallerID, was.ID).VoidState)
+		require.NoError(t, v.box.Maintenance.Gauge(t.Context()))
+		require.InDelta(t, 1, value(v.box.cfg.Metrics.maintenance.Voids.WithLabelValues(void.InDoubt)), 0)
+		require.Equal(t, void.Requested, v.ask(was.ID).VoidState)
 		v.carrier.voidAnswers = []carrier.VoidResult{{State: carrier.VoidUnknown}}
 		requireSnooze(t, v.work(was.ID)) // It has all of its attempts again.
 		require.NoError(t, v.work(was.ID))
-		require.Equal(t, VoidVoided, v.label(v.order.CallerID, was.ID).VoidState)
+		require.Equal(t, void.Voided, v.label(v.order.CallerID, was.ID).VoidState)
 	})
 
 	// By then the carrier may have given its number to another parcel.
@@ -241,7 +248,7 @@ func TestVoid(t *testing.T) {
 		require.NoError(t, v.work(was.ID))
 		require.Empty(t, v.carrier.voids)
 		now := v.label(v.order.CallerID, was.ID)
-		require.Equal(t, VoidRefused, now.VoidState)
+		require.Equal(t, void.Refused, now.VoidState)
 		require.Contains(t, now.VoidMessage, "too long after the purchase")
 	})
 
@@ -262,20 +269,20 @@ func TestVoid(t *testing.T) {
 		v.ask(was.ID)
 		v.exec(`UPDATE river_job SET scheduled_at = now() - interval '61 minutes'`)
 		v.exec(`UPDATE labels SET void_requested_at = now() - interval '4 days'`)
-		_, err := v.box.RequeueOrphans(t.Context())
+		_, err := requeueOrphans(t.Context(), v.box)
 		require.NoError(t, err)
-		require.Equal(t, 1, v.count(voidJobs+` AND queue = $1`, SharedQueue), "where somebody looks")
+		require.Equal(t, 1, v.count(voidJobs+` AND queue = $1`, jobs.SharedQueue), "where somebody looks")
 		v.voider = v.box.NewVoider(nil)
 		requireSnooze(t, v.work(was.ID))
-		require.NoError(t, v.box.Gauge(t.Context()))
-		require.InDelta(t, 1, value(v.box.cfg.Metrics.gauges.Voids.WithLabelValues(VoidRequested)), 0)
+		require.NoError(t, v.box.Maintenance.Gauge(t.Context()))
+		require.InDelta(t, 1, value(v.box.cfg.Metrics.maintenance.Voids.WithLabelValues(void.Requested)), 0)
 	})
 
 	t.Run("IsNobodyElsesToAskFor", func(t *testing.T) {
 		t.Parallel()
 		v, was := setupVoiding(t)
-		_, err := v.box.Revise(t.Context(), "returns", was.ID, Change{Void: true}, nil)
-		require.ErrorIs(t, err, ErrNotFound)
+		_, err := v.box.Revisions.Revise(t.Context(), "returns", was.ID, revise.Change{Void: true}, nil)
+		require.ErrorIs(t, err, problem.ErrNotFound)
 		require.Zero(t, v.count(voidJobs))
 		require.NoError(t, v.work(was.ID), "a job for what nobody asks for")
 		require.Empty(t, v.carrier.voids)
@@ -300,7 +307,7 @@ func TestVoid(t *testing.T) {
 		for want, more := range []time.Duration{0, 6 * time.Second} {
 			v.exec(`UPDATE river_job SET state = 'running', attempt = 1, attempted_at = now() - $1::interval`,
 				(v.box.cfg.Lease + more).String())
-			rung, err := v.box.RequeueOrphans(t.Context())
+			rung, err := requeueOrphans(t.Context(), v.box)
 			require.NoError(t, err)
 			require.Equal(t, want, rung)
 		}
@@ -312,12 +319,12 @@ func TestVoid(t *testing.T) {
 		v, was := setupVoiding(t)
 		v.ask(was.ID)
 		v.exec(`DELETE FROM river_job`)
-		rung, err := v.box.RequeueOrphans(t.Context())
+		rung, err := requeueOrphans(t.Context(), v.box)
 		require.NoError(t, err)
 		require.Zero(t, rung, "it was asked for a moment ago")
 		v.exec(`UPDATE labels SET void_requested_at = now() - interval '1 minute'`)
 		for _, want := range []int{1, 0} {
-			rung, err := v.box.RequeueOrphans(t.Context())
+			rung, err := requeueOrphans(t.Context(), v.box)
 			require.NoError(t, err)
 			require.Equal(t, want, rung)
 		}
@@ -345,22 +352,22 @@ func TestALookUpThatHangsKeepsNoVoidBack(t *testing.T) {
 	t.Parallel()
 	b := setup(t, both)
 	s, label := b.bought()
-	_, err := b.box.Revise(t.Context(), s.CallerID, label.ID, Change{Void: true}, nil)
+	_, err := b.box.Revisions.Revise(t.Context(), s.CallerID, label.ID, revise.Change{Void: true}, nil)
 	require.NoError(t, err)
-	voider := b.box.NewVoider(map[string]Account{"sim": {Carrier: searchHangs{b.carrier}, Timeout: 500 * time.Millisecond}})
+	voider := b.box.NewVoider(map[string]purchase.Account{"sim": {Carrier: searchHangs{b.carrier}, Timeout: 500 * time.Millisecond}})
 	for range 3 { // as after a first try whose answer was lost
-		err = voider.Work(t.Context(), &river.Job[VoidLabel]{
-			JobRow: &rivertype.JobRow{ID: 1, Attempt: 2}, Args: VoidLabel{LabelID: label.ID, Carrier: "sim"},
+		err = voider.Work(t.Context(), &river.Job[jobs.VoidLabel]{
+			JobRow: &rivertype.JobRow{ID: 1, Attempt: 2}, Args: jobs.VoidLabel{LabelID: label.ID, Carrier: "sim"},
 		})
 	}
 	require.NoError(t, err)
-	require.Equal(t, VoidVoided, b.label(s.CallerID, label.ID).VoidState)
+	require.Equal(t, void.Voided, b.label(s.CallerID, label.ID).VoidState)
 }
 
 func TestANewKeyGetsNoVoidLabel(t *testing.T) {
 	t.Parallel()
-	for state, want := range map[string]AnswerKind{
-		VoidNone: Final, VoidRefused: Final, VoidRequested: ParcelLabelled, VoidInDoubt: ParcelLabelled, VoidVoided: ParcelLabelled,
+	for state, want := range map[string]accept.AnswerKind{
+		void.None: accept.Final, void.Refused: accept.Final, void.Requested: accept.ParcelLabelled, void.InDoubt: accept.ParcelLabelled, void.Voided: accept.ParcelLabelled,
 	} {
 		t.Run(state, func(t *testing.T) {
 			t.Parallel()
@@ -372,12 +379,12 @@ func TestANewKeyGetsNoVoidLabel(t *testing.T) {
 				require.Equal(t, saved.Body, v.accept(v.order).Body, "the original key")
 				got := v.accept(reprint)
 				require.Equal(t, []any{want, label.IntentID}, []any{got.Kind, got.IntentID})
-				require.Equal(t, want == Final, bytes.Equal(saved.Body, got.Body))
+				require.Equal(t, want == accept.Final, bytes.Equal(saved.Body, got.Body))
 			}
 			check()
 			v.exec(`DELETE FROM idempotency_keys`)
 			check()
-			if state != VoidRequested && state != VoidInDoubt { // An open void keeps its order out of the archive.
+			if state != void.Requested && state != void.InDoubt { // An open void keeps its order out of the archive.
 				v.archiveAll()
 				saved = v.accept(v.order) // The test has moved the purchase into the past.
 				require.Equal(t, label.ID, saved.LabelID)

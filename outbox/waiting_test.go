@@ -6,14 +6,18 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
 
 	"waybill/carrier"
+	"waybill/outbox/accept"
 	"waybill/outbox/internal/dispatch/policy"
+	"waybill/outbox/machine"
+	"waybill/outbox/purchase"
+	"waybill/outbox/query"
 	"waybill/test/testdb"
 )
 
@@ -24,17 +28,17 @@ func failsWith(res carrier.Result, message string) reply {
 	return reply{answer: res}
 }
 
-func waitsWith(reason, message string) Waiting {
-	return Waiting{Reason: reason, Carrier: "sim", CarrierCode: "E1", CarrierMessage: message}
+func waitsWith(reason, message string) query.Waiting {
+	return query.Waiting{Reason: reason, Carrier: "sim", CarrierCode: "E1", CarrierMessage: message}
 }
 
 // requireWaiting checks what a retry, the intent and a list say about an order.
-func (b *testBundle) requireWaiting(s Submission, want Waiting) {
+func (b *testBundle) requireWaiting(s accept.Submission, want query.Waiting) {
 	b.t.Helper()
 	retry := b.accept(s)
 	require.Equal(b.t, want, retry.Waiting, "retry")
 	require.Equal(b.t, want, b.waiting(retry.IntentID), "intent")
-	list, _, err := b.box.Intents(b.t.Context(), s.CallerID, IntentFilter{Order: s.Parcel.Order()}, Page{Limit: 1})
+	list, _, err := b.box.Intents(b.t.Context(), s.CallerID, query.IntentFilter{Order: s.Parcel.Order()}, query.Page{Limit: 1})
 	require.NoError(b.t, err)
 	require.Equal(b.t, want, list[0].Waiting, "list")
 }
@@ -76,17 +80,17 @@ func TestAnOrderSaysWhyItWaitsFromItsFirstFailure(t *testing.T) {
 			t.Run(class+"/"+kind, func(t *testing.T) {
 				t.Parallel()
 				core, logs := observer.New(zap.DebugLevel)
-				b := setup(t, account.caps, func(c *Config) { c.Policy, c.Logger = Policy{}, zap.New(core) })
+				b := setup(t, account.caps, func(c *Config) { c.Policy, c.Logger = machine.Policy{}, zap.New(core) })
 				if account.caps.Search != nil {
-					b.box.NewSearcher(map[string]Account{"sim": {Carrier: &searchable{fakeCarrier: b.carrier}, Timeout: 20 * time.Second}})
+					b.box.NewSearcher(map[string]purchase.Account{"sim": {Carrier: &searchable{fakeCarrier: b.carrier}, Timeout: 20 * time.Second}})
 				}
 				other, otherID := b.accepted()
 				b.claimed(otherID)
-				b.requireWaiting(other, Waiting{})
+				b.requireWaiting(other, query.Waiting{})
 
 				s, id := b.accepted()
 				b.failOnce(id, tt.res, phoneMessage)
-				var want Waiting
+				var want query.Waiting
 				if tt.reason != "" {
 					want = waitsWith(tt.reason, phoneMessage)
 				}
@@ -114,8 +118,8 @@ func TestWaitingHasTheMessageOfTheLatestCall(t *testing.T) {
 
 	b.carrier.findErr = nil
 	b.workOn(id, 10)
-	require.Equal(t, Purchased, b.intent(id).State)
-	b.requireWaiting(s, Waiting{})
+	require.Equal(t, machine.Purchased, b.intent(id).State)
+	b.requireWaiting(s, query.Waiting{})
 }
 
 func TestWaitingDropsTheMessageOfAnotherAccount(t *testing.T) {
@@ -125,7 +129,7 @@ func TestWaitingDropsTheMessageOfAnotherAccount(t *testing.T) {
 	b.failOnce(id, carrier.Result{Outcome: carrier.Rejected}, phoneMessage)
 	b.pause("spare")
 	b.workOn(id, 3)
-	b.requireWaiting(s, Waiting{Reason: "paused", Carrier: "spare"})
+	b.requireWaiting(s, query.Waiting{Reason: "paused", Carrier: "spare"})
 }
 
 func TestWaitingNamesNoInternalHost(t *testing.T) {
@@ -135,14 +139,14 @@ func TestWaitingNamesNoInternalHost(t *testing.T) {
 		s, id := b.accepted()
 		b.carrier.will(reply{answer: carrier.Result{Outcome: outcome, Code: code, Message: "proxyconnect tcp: proxy.internal"}})
 		require.Error(t, b.work(id))
-		b.requireWaiting(s, Waiting{Reason: "retrying", Carrier: "sim", CarrierCode: code})
+		b.requireWaiting(s, query.Waiting{Reason: "retrying", Carrier: "sim", CarrierCode: code})
 	}
 }
 
 func TestARetrySaysThatTheCarrierIsDown(t *testing.T) {
 	t.Parallel()
 	b := setup(t, keyed)
-	var orders []Submission
+	var orders []accept.Submission
 	for i := range policy.DownAfter {
 		s, id := b.accepted()
 		b.failOnce(id, carrier.Result{Outcome: carrier.NotBought}, fmt.Sprint("failure ", i))
@@ -154,30 +158,32 @@ func TestARetrySaysThatTheCarrierIsDown(t *testing.T) {
 	}
 	unsent, id := b.accepted()
 	b.requireParks(id)
-	b.requireWaiting(unsent, Waiting{Reason: "carrier_down", Carrier: "sim"})
+	b.requireWaiting(unsent, query.Waiting{Reason: "carrier_down", Carrier: "sim"})
 }
 
 func TestErasureRemovesTheMessageOfAWait(t *testing.T) {
 	t.Parallel()
-	for name, erase := range map[string]func(*testBundle, Submission){
-		"Request": func(b *testBundle, s Submission) {
-			b.must(b.box.EraseOrder(b.t.Context(), "", s.Parcel.Order(), "ops", "asked"))
+	for name, erase := range map[string]func(*testBundle, accept.Submission){
+		"Request": func(b *testBundle, s accept.Submission) {
+			b.must(b.box.Maintenance.EraseOrder(b.t.Context(), "", s.Parcel.Order(), "ops", "asked"))
 		},
-		"Retention": func(b *testBundle, _ Submission) { b.must(b.box.ExpirePersonalData(b.t.Context(), time.Microsecond)) },
-		"Archive":   func(b *testBundle, _ Submission) { b.archiveAll() },
+		"Retention": func(b *testBundle, _ accept.Submission) {
+			b.must(b.box.Maintenance.ExpirePersonalData(b.t.Context(), time.Microsecond))
+		},
+		"Archive": func(b *testBundle, _ accept.Submission) { b.archiveAll() },
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			b := setup(t, keyed)
 			s, id := b.accepted()
 			b.failOnce(id, carrier.Result{Outcome: carrier.NotBought, AboutOrder: true}, phoneMessage)
-			_, err := b.box.EraseOrder(t.Context(), "", s.Parcel.Order(), "ops", "asked")
+			_, err := b.box.Maintenance.EraseOrder(t.Context(), "", s.Parcel.Order(), "ops", "asked")
 			require.Error(t, err, "an unfinished order cannot be erased")
 			b.requireWaiting(s, waitsWith("retrying", phoneMessage))
 
 			require.Zero(t, b.cancel(id).Waiting)
 			erase(b, s)
-			b.requireWaiting(s, Waiting{})
+			b.requireWaiting(s, query.Waiting{})
 			require.NotContains(t, strings.Join(b.allRows(), ""), phoneMessage)
 		})
 	}

@@ -6,6 +6,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/outbox/machine"
 )
 
 func TestLabelWarningIsStoredAndCounted(t *testing.T) {
@@ -32,7 +33,7 @@ func TestWarningOfASearchIsCounted(t *testing.T) {
 	t.Parallel()
 	b := setupSearch(t, carrier.Search{Reprints: true}, soldButLost())
 	b.carrier.sold[b.intent().Reference][0].Warning = carrier.WarningFormsNotRecovered
-	require.Equal(t, Purchased, b.step().State)
+	require.Equal(t, machine.Purchased, b.step().State)
 	b.runSearch()
 	require.InDelta(t, 1, value(b.box.cfg.Metrics.purchase.Warnings.WithLabelValues("sim", carrier.WarningFormsNotRecovered)), 0)
 	require.InDelta(t, 1, value(b.box.cfg.Metrics.purchase.Ended.WithLabelValues("sim", "purchased", "")), 0)
@@ -54,7 +55,7 @@ func TestUnknownDocumentIsKeptWithAWarning(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, carrier.WarningUnknownDocument, label.Warning)
 	require.InDelta(t, 1, value(b.box.cfg.Metrics.purchase.Warnings.WithLabelValues("sim", label.Warning)), 0)
-	forms, err := b.box.Forms(t.Context(), label.CallerID, intent.LabelID)
+	forms, err := b.box.Documents.Forms(t.Context(), label.CallerID, intent.LabelID)
 	require.NoError(t, err)
 	require.Len(t, forms, 2)
 	require.Equal(t, []int{3, 1}, []int{forms[0].Copies, forms[1].Copies})

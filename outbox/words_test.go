@@ -8,7 +8,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/outbox/internal/query"
+	"waybill/outbox/accept"
+	"waybill/outbox/machine"
+	"waybill/outbox/query"
+	"waybill/outbox/settle"
 )
 
 // TestForeignWords: whatever a carrier says, on whichever path, can be stored. Otherwise the failure
@@ -77,9 +80,9 @@ func TestKeyThatNamesAnotherOrder(t *testing.T) {
 		b.carrier.will(reply{charge: true, answer: unknown}, reply{answer: mismatch})
 		s, id := b.accepted()
 		b.workUntilSettled(id)
-		require.Equal(t, SettledByPerson, b.row(id).SettledBy)
+		require.Equal(t, machine.SettledByPerson, b.row(id).SettledBy)
 		require.Equal(t, 2, b.carrier.callCount())
-		require.Equal(t, Doubtful, b.accept(s).Kind)
+		require.Equal(t, accept.Doubtful, b.accept(s).Kind)
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM carrier_calls WHERE reason = 'key_names_another_order'`))
 	})
 
@@ -89,7 +92,7 @@ func TestKeyThatNamesAnotherOrder(t *testing.T) {
 		b.carrier.will(reply{charge: true, answer: unknown}, reply{answer: mismatch})
 		_, id := b.accepted()
 		b.workUntilSettled(id)
-		require.Equal(t, Purchased, b.row(id).State)
+		require.Equal(t, machine.Purchased, b.row(id).State)
 		require.Equal(t, 2, b.carrier.callCount())
 		require.Equal(t, 1, b.carrier.charges())
 	})
@@ -106,10 +109,10 @@ func TestStoredFailure(t *testing.T) {
 	s, id := b.accepted()
 	b.workUntilSettled(id)
 	require.Equal(t, row{
-		State: InDoubt, SettledBy: SettledByPerson, Attempts: 5, Calls: 5, OpenCalls: 5, KeyState: "started",
+		State: machine.InDoubt, SettledBy: machine.SettledByPerson, Attempts: 5, Calls: 5, OpenCalls: 5, KeyState: "started",
 	}, b.row(id))
-	require.NoError(t, b.box.Settle(t.Context(), Settlement{
-		IntentID: id, Verdict: VerdictGiveUp, Actor: "ops", Why: "the carrier's list has nothing under the reference",
+	require.NoError(t, settleWithoutKey(t.Context(), b.box, settle.Settlement{
+		IntentID: id, Verdict: settle.GiveUp, Actor: "ops", Why: "the carrier's list has nothing under the reference",
 	}))
 	// The parcel's next version has a key of its own, and so another one at the carrier.
 	b.carrier.script = nil
@@ -134,7 +137,7 @@ func TestTwoLabelsUnderOneReference(t *testing.T) {
 	b.carrier.sold[second.Reference] = append(b.carrier.sold[second.Reference], second)
 	b.carrier.mu.Unlock()
 	require.NoError(t, b.work(id))
-	require.Equal(t, Purchased, b.row(id).State)
+	require.Equal(t, machine.Purchased, b.row(id).State)
 	require.Equal(t, 2, b.count(`SELECT count(*) FROM carrier_calls WHERE intent_id = $1 AND reason = 'lookup_found_several'`, id))
 	require.Equal(t, 1, b.count(`SELECT count(*) FROM carrier_calls WHERE carrier_label_id = 'L-again' AND tracking_no = 'GRD-again'`))
 }

@@ -2,97 +2,47 @@ package outbox
 
 import (
 	"context"
-	"maps"
-	"time"
+	"errors"
+	"fmt"
 
-	"github.com/riverqueue/river"
-	"github.com/riverqueue/river/rivertype"
-
-	"waybill/outbox/internal/fetch"
-	"waybill/outbox/internal/jobs"
-	"waybill/outbox/internal/purchase"
-	"waybill/outbox/internal/search"
-	"waybill/outbox/internal/settle"
-	"waybill/outbox/internal/tracking"
-	"waybill/outbox/internal/void"
-)
-
-// Buyer works purchase jobs: it asks the dispatcher, takes a lease, performs the planned step and stores the
-// result. Any number may run at once.
-type Buyer struct {
-	river.WorkerDefaults[BuyLabel]
-
-	worker *purchase.Worker
-}
-
-// NewBuyer returns a Buyer for the named accounts. Jobs of other accounts wait.
-func (o *Outbox) NewBuyer(accounts map[string]Account) (*Buyer, error) {
-	worker, err := o.purchases.NewWorker(accounts)
-	if err != nil {
-		return nil, err
-	}
-	return &Buyer{worker: worker}, nil
-}
-
-// Work makes one attempt. A step that has begun is finished even if the process is asked to stop.
-func (b *Buyer) Work(ctx context.Context, job *river.Job[BuyLabel]) error {
-	return b.worker.Work(ctx, job)
-}
-
-// NextRetry returns the time of a failed job's next run, by exponential backoff with full jitter.
-func (b *Buyer) NextRetry(job *river.Job[BuyLabel]) time.Time { return b.worker.NextRetry(job) }
-
-// Reconsider ends the manual reviews whose cause has gone, such as an account that was missing from the configuration.
-// It returns how many. Call it at the start and about every 30 seconds.
-func (b *Buyer) Reconsider(ctx context.Context) (int, error) { return b.worker.Reconsider(ctx) }
-
-// FetchJobs lets the dispatcher decide when a worker takes jobs from a River queue, and how many. It calls fetch once,
-// with a limit from 1 to room, unless the wait fails or ctx ends first. Calls for one queue must not overlap.
-func (o *Outbox) FetchJobs(ctx context.Context, queue string, room int, fetch func(limit int) ([]*rivertype.JobRow, error)) error {
-	return o.dispatcher.Fetch(ctx, queue, room, fetch)
-}
-
-// Yielding reports whether bulk purchases have recently had to give way to accepting. See [Config.MinBulkRate].
-func (o *Outbox) Yielding() bool { return o.dispatcher.Yielding() }
-
-// The workers of jobs that buy nothing. Any number may run at once.
-type (
-	// Voider works the jobs that void labels.
-	Voider = void.Voider
-	// Fetcher works the jobs that fetch documents.
-	Fetcher = fetch.Fetcher
-	// Searcher works the jobs that search for purchases whose outcome is unknown.
-	Searcher = search.Searcher
+	"waybill/carrier"
+	"waybill/outbox/fetch"
+	"waybill/outbox/jobs"
+	"waybill/outbox/machine"
+	"waybill/outbox/manifest"
+	"waybill/outbox/purchase"
+	"waybill/outbox/recovery"
+	"waybill/outbox/search"
+	"waybill/outbox/settle"
+	"waybill/outbox/tracking"
+	"waybill/outbox/void"
 )
 
 // NewVoider returns a Voider for the named accounts. Jobs of other accounts wait.
-func (o *Outbox) NewVoider(accounts map[string]Account) *Voider {
-	cfg := o.purchases.LabelJobs("voider", "label_id", accounts)
+func (o *Outbox) NewVoider(accounts map[string]purchase.Account) *void.Voider {
+	cfg := o.Purchases.LabelJobs("voider", "label_id", accounts)
 	tracked, _ := trackedAccounts(accounts) // An account that cannot track sends no automatic void.
 	return void.NewVoider(o.txn, o.river, tracking.Guard(tracking.NewTracker(o.txn, o.river, tracked, o.dispatcher.Contended, cfg)), cfg)
 }
 
 // NewFetcher returns a Fetcher for the named accounts. Jobs of other accounts wait.
-func (o *Outbox) NewFetcher(accounts map[string]Account) *Fetcher {
-	return fetch.NewFetcher(o.documents, o.purchases.LabelJobs("fetcher", "label_id", accounts))
+func (o *Outbox) NewFetcher(accounts map[string]purchase.Account) *fetch.Fetcher {
+	return fetch.NewFetcher(o.Documents, o.Purchases.LabelJobs("fetcher", "label_id", accounts))
 }
 
 // NewSearcher turns searches on and returns their worker for the named accounts. The program must work
-// [SearchQueue] with it and call [Outbox.EnqueueSearches]. Without a Searcher, an unknown outcome at a blind
+// [jobs.SearchQueue] with it and call [Outbox.EnqueueSearches]. Without a Searcher, an unknown outcome at a blind
 // carrier goes straight to manual review.
-func (o *Outbox) NewSearcher(accounts map[string]Account) *Searcher {
-	o.purchases.Searches.Store(true)
-	// Unknown outcomes may close a program's own gate, so searches must not wait for it.
-	ungated := maps.Clone(accounts)
+func (o *Outbox) NewSearcher(accounts map[string]purchase.Account) *search.Searcher {
+	o.Purchases.Searches.Store(true)
 	store := search.Store{
 		Txn: o.txn, River: o.river, Policy: o.cfg.Policy, Guard: o.requireLineage,
-		Complete: o.intents.ConcludeSearch, RecordExtra: o.intents.RecordExtra, ShipAnyway: map[string]ShipAnyway{},
+		Complete: o.intents.ConcludeSearch, RecordExtra: o.intents.RecordExtra, ShipAnyway: map[string]machine.ShipAnyway{},
 	}
-	for name, a := range ungated {
-		a.Gate = nil
-		ungated[name], store.ShipAnyway[name] = a, a.ShipAnyway
+	for name, a := range accounts {
+		store.ShipAnyway[name] = a.ShipAnyway
 	}
-	return search.NewSearcher(store, o.purchases.LabelJobs("searcher", "intent_id", ungated), o.purchases.ReportSearch)
+	return search.NewSearcher(store, o.Purchases.LabelJobs("searcher", "intent_id", accounts), o.Purchases.ReportSearch)
 }
 
 // EnqueueSearches enqueues a job for every search whose next step is due. It also ends the orders in doubt that were
@@ -102,4 +52,67 @@ func (o *Outbox) EnqueueSearches(ctx context.Context) error {
 		return err
 	}
 	return settle.Replaced{Txn: o.txn, Guard: o.requireLineage, Complete: o.intents.ConcludeSearch}.End(ctx)
+}
+
+// NewChecker makes recoveries look up a parcel's other versions at the named accounts, and returns the
+// worker of those lookups. The program must work [jobs.SearchQueue] with it and call [Outbox.AdvanceRecovery].
+// Without a Checker, a recovery knows only the versions that have been ordered again.
+func (o *Outbox) NewChecker(accounts map[string]purchase.Account) *recovery.Checker {
+	planner := &recovery.Planner{Txn: o.txn, River: o.river}
+	for name, a := range accounts {
+		account := recovery.Account{Name: name, Number: a.Carrier.Account(), Lookup: purchase.FindsByReference(a)}
+		_, account.Pieces = a.Carrier.(carrier.MultiPiece)
+		account.Search, account.SearchByReference = recovery.Searches(a.Carrier), recovery.SearchesByReference(a.Carrier)
+		if account.Lookup {
+			account.Settles = a.Timeout + a.Carrier.Capabilities().Lookup.QuietPeriod()
+		}
+		planner.Accounts = append(planner.Accounts, account)
+	}
+	o.planner.Store(planner)
+	o.Purchases.Checks.Store(true)
+	return recovery.NewChecker(o.txn, o.river, o.Purchases.LabelJobs("checker", "check_id", accounts))
+}
+
+// AdvanceRecovery plans a recovery's lookups and applies their results. It returns the number of intents
+// that it dealt with. Call it about once a second, after [Outbox.NewChecker].
+func (o *Outbox) AdvanceRecovery(ctx context.Context) (int, error) {
+	planner := o.planner.Load()
+	if planner == nil || o.Inert() {
+		return 0, nil
+	}
+	return planner.Advance(ctx)
+}
+
+// NewManifester returns the worker of manifests for the named accounts. The program must work [jobs.HandoverQueue] with it.
+func (o *Outbox) NewManifester(accounts map[string]purchase.Account) *manifest.Sender {
+	return manifest.NewSender(o.txn, o.river, o.leases, o.Purchases.LabelJobs("manifester", "batch_id", accounts))
+}
+
+// NewTracker returns a Tracker for those of the named accounts that have Tracking. The program must work
+// [jobs.HandoverQueue] with it, and call its Schedule method every few seconds.
+func (o *Outbox) NewTracker(accounts map[string]purchase.Account) (*tracking.Tracker, error) {
+	tracked, err := trackedAccounts(accounts)
+	if err != nil {
+		return nil, err
+	}
+	return tracking.NewTracker(o.txn, o.river, tracked, o.dispatcher.Contended, o.Purchases.LabelJobs("tracker", "work_id", accounts)), nil
+}
+
+// trackedAccounts returns the accounts that have Tracking and support it, and an error for those that do not support it.
+func trackedAccounts(accounts map[string]purchase.Account) (tracked map[string]tracking.Account, err error) {
+	tracked = map[string]tracking.Account{}
+	for name, a := range accounts {
+		c, tracks := a.Carrier.(carrier.Tracker)
+		_, follows := a.Carrier.(carrier.HistoryTracker)
+		switch {
+		case a.Tracking.DailyRequests <= 0:
+		case !tracks || c.TrackingRules().BatchSize <= 0:
+			err = errors.Join(err, fmt.Errorf("carrier %s: tracking is configured, but the account cannot track parcels", name))
+		case a.Tracking.Delivery && !follows:
+			err = errors.Join(err, fmt.Errorf("carrier %s: delivery tracking is configured, but the account reports only the first scan", name))
+		default:
+			tracked[name] = tracking.Account{Settings: a.Tracking, Carrier: c}
+		}
+	}
+	return tracked, err
 }

@@ -3,7 +3,7 @@ version: v2
 managed:
   enabled: true
   override:
-    - {file_option: go_package, value: waybill/internal/transport/grpcapi/waybillv1}
+    - {file_option: go_package, value: waybill/app/grpcapi/waybillv1}
 plugins:
-  - {local: protoc-gen-go, out: ., opt: module=waybill/internal/transport/grpcapi/waybillv1}
-  - {local: protoc-gen-go-grpc, out: ., opt: module=waybill/internal/transport/grpcapi/waybillv1}
+  - {local: protoc-gen-go, out: ., opt: module=waybill/app/grpcapi/waybillv1}
+  - {local: protoc-gen-go-grpc, out: ., opt: module=waybill/app/grpcapi/waybillv1}

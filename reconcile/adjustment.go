@@ -3,7 +3,7 @@ package reconcile
 import (
 	"slices"
 
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // postAfterPrice posts all lines of a live label except its price. priced are the entries that have the price.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strconv"
 
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // Credit is a credit that no label explains in full, so that a person may allocate it to any charge of its account.

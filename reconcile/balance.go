@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // Balance is the money of one shipment in one currency, in minor units and including tax. Lines

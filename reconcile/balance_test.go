@@ -9,8 +9,8 @@ import (
 	"pgregory.net/rapid"
 
 	"waybill/carrier"
+	"waybill/carrier/invoice"
 	"waybill/reconcile"
-	"waybill/reconcile/invoice"
 )
 
 // statement parses invoices separated by "|", one week apart from 2026-03-07. Each lists "kind amount" pairs.

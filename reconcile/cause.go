@@ -7,7 +7,7 @@ import (
 	"strings"
 	"unicode"
 
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // Cause says why an amount differs from the quoted price. It is one of the constants, the name of a surcharge after the

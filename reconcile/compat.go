@@ -8,7 +8,7 @@ import (
 	"strconv"
 
 	"waybill/carrier"
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // SetAside names one file's copy of an invoice that is not judged, because another copy is.

@@ -8,7 +8,7 @@ import (
 	"strconv"
 	"strings"
 
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // Copy is one invoice, or one day of a feed, as one file states it.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // applyCredits applies each credit, oldest first, to the questioned charges of its account and currency.

@@ -1,6 +1,6 @@
 package reconcile
 
-import "waybill/reconcile/invoice"
+import "waybill/carrier/invoice"
 
 // postCustoms posts the duty, brokerage and import tax of a live label. They are approved up to [Limits.Customs] for the
 // whole label.

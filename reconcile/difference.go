@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"slices"
 
+	"waybill/carrier/invoice"
 	"waybill/reconcile/internal/breakdown"
-	"waybill/reconcile/invoice"
 )
 
 // Difference is what one invoice bills a parcel or an account beyond the quote, for one cause. Amounts are in minor units.

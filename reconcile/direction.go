@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // direction is the journey of a parcel that a line bills. The zero value means that the invoice does not show it.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"waybill/carrier"
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // class is the accounting treatment of an invoice line.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"waybill/carrier"
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // postExcess posts lines of a live label that differ from its quote by f.Difference. They are approved unless

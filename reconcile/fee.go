@@ -3,7 +3,7 @@ package reconcile
 import (
 	"cmp"
 
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // Limits are the largest amounts, in minor units, that are approved without a price to compare them

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // WithoutRepeats removes the feed transactions that the group has under more than one day, as happens

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"waybill/carrier"
+	"waybill/carrier/invoice"
 	"waybill/reconcile/internal/breakdown"
-	"waybill/reconcile/invoice"
 )
 
 // Kind names what a finding is about. The names are part of the output's schema.

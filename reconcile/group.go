@@ -5,7 +5,7 @@ import (
 	"errors"
 	"iter"
 
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // Charge is a line on its way to a bucket.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // findImportTax marks the tax lines that are on the goods, because no charge of the carrier explains them. The marks decide

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // taxGroup returns a group with one invoice for each text. A text lists lines as "kind cents name", separated by commas.

@@ -3,7 +3,7 @@ package reconcile
 import (
 	"strconv"
 
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // Input is a file that a run for a carrier reads. What is found in it is named by all three: two carriers'

@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"waybill/carrier"
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // InvoiceKey identifies an invoice. An invoice in two currencies has two keys, and must add up in each.

@@ -3,7 +3,7 @@ package reconcile
 import (
 	"slices"
 
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // LabelState is how a label stands towards the invoices.

@@ -10,8 +10,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/carrier/invoice"
 	"waybill/reconcile"
-	"waybill/reconcile/invoice"
 )
 
 // rules judge as of 2026-03-31 with 14 days of grace; bought is a month before. They allow no difference, so that

@@ -6,8 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/carrier/invoice"
 	"waybill/reconcile"
-	"waybill/reconcile/invoice"
 )
 
 // file is the lines of one invoice in one file: amounts, and the total each row states.

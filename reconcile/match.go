@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // Rules are the parameters of judging. There is no clock in them: what is due is judged as of a day.

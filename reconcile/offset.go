@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // Offset is the part of a credit note or an overpayment that is deducted from another invoice, in minor units.

@@ -1,6 +1,6 @@
 package reconcile
 
-import "waybill/reconcile/invoice"
+import "waybill/carrier/invoice"
 
 // HoldAll is a hold that exceeds any invoice.
 const HoldAll = 1 << 50

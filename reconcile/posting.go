@@ -4,7 +4,7 @@ import (
 	"strconv"
 
 	"waybill/carrier"
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // audit is the state of [Rules.Judge] for one group.

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"waybill/carrier"
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // postLive posts the entries of a label that is not void. Those that bill its price are compared with its cost.

@@ -12,8 +12,8 @@ import (
 	"pgregory.net/rapid"
 
 	"waybill/carrier"
+	"waybill/carrier/invoice"
 	"waybill/reconcile"
-	"waybill/reconcile/invoice"
 	"waybill/reconcile/report"
 )
 

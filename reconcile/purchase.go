@@ -3,7 +3,7 @@ package reconcile
 import (
 	"strconv"
 
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // JudgeParcel returns the finding for a parcel's second live label, of any version. The carrier is right to bill both.

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // repeat is lines of one invoice that charge for something again.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // repeatsOfAccount finds the repeats among lines without a tracking number.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 func sameName(a, b *Charge) bool { return a.Kind == b.Kind && strings.EqualFold(a.Text, b.Text) }

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"waybill/carrier"
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // findFreightOnOtherInvoices takes the entries of one piece. Only one of them may bill its freight.

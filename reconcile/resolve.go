@@ -7,7 +7,7 @@ import (
 	"strconv"
 
 	"waybill/carrier"
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // Resolver decides which copies of each invoice count. The result depends only on the set of copies

@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"slices"
 
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // returnLabelFee matches the names of the fees that are part of a return label's own price.

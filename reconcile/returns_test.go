@@ -3,8 +3,8 @@ package reconcile_test
 import (
 	"testing"
 
+	"waybill/carrier/invoice"
 	"waybill/reconcile"
-	"waybill/reconcile/invoice"
 )
 
 func TestAReturnToSenderIsReviewed(t *testing.T) {

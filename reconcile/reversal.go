@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"slices"
 
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // separateReversals finds negative freight lines that mirror a charge, and takes them out of their

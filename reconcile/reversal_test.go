@@ -6,8 +6,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"waybill/carrier/invoice"
 	"waybill/reconcile"
-	"waybill/reconcile/invoice"
 )
 
 // TestACreditTakesBackNoLaterCharge: what is charged after a credit is a new claim, on the new invoice. Were it

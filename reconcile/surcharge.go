@@ -4,7 +4,7 @@ import (
 	"math"
 	"slices"
 
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // SurchargeKinds are the parts of a price that a carrier may bill in one line for a whole invoice.

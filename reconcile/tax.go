@@ -4,7 +4,7 @@ import (
 	"math/big"
 	"slices"
 
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // InvoiceSums describes a line's invoice, for the rules that look beyond one shipment. Amounts are

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"waybill/carrier"
+	"waybill/carrier/invoice"
 	"waybill/reconcile/internal/breakdown"
-	"waybill/reconcile/invoice"
 )
 
 // The reasons of a [SmallDifferences] finding.

@@ -2,7 +2,7 @@ package reconcile
 
 import (
 	"waybill/carrier"
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // Allowance is how far an amount may differ from the expected one. Meeting either limit is enough.

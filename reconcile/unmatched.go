@@ -3,7 +3,7 @@ package reconcile
 import (
 	"slices"
 
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // unmatchedLine is a line that matches no label, or several.

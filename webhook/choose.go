@@ -7,11 +7,11 @@ import (
 	"fmt"
 	"slices"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/platform/eventqueue"
+	"waybill/internal/eventqueue"
 )
 
 // candidatesPerEnd is the number of events at each end of a backlog among which a failing endpoint's events are chosen.

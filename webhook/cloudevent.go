@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"time"
 
-	"waybill/internal/platform/kafka"
-	"waybill/internal/platform/tracing"
+	"waybill/internal/kafka"
+	"waybill/internal/tracing"
 )
 
 // cloudEvent encodes an event in the binary content mode of the CloudEvents Kafka binding.

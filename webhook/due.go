@@ -6,15 +6,15 @@ import (
 	"errors"
 	"fmt"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/operations/accountid"
-	"waybill/internal/platform/bykey"
-	"waybill/internal/platform/columns"
-	"waybill/internal/platform/eventqueue"
-	"waybill/internal/platform/loop"
+	"waybill/internal/bykey"
+	"waybill/internal/columns"
+	"waybill/internal/eventqueue"
+	"waybill/internal/loop"
+	"waybill/storage/accountid"
 )
 
 const (

@@ -10,14 +10,14 @@ import (
 	"net/url"
 	"slices"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"waybill/internal/operations/audit"
-	"waybill/outbox"
+	"waybill/outbox/events"
+	"waybill/storage/audit"
 )
 
 // Overlap is how long events are also signed with the previous secret after [Endpoints.Rotate].
@@ -54,7 +54,7 @@ type Endpoint struct {
 	ID         uuid.UUID
 	CallerID   string
 	URL        string
-	Types      []outbox.EventType // empty for all types except scans and tracking
+	Types      []events.Type // empty for all types except scans and tracking
 	CreatedAt  time.Time
 	DisabledAt *time.Time
 	Failures   int // consecutive failures
@@ -84,11 +84,11 @@ func isLoopback(host string) bool {
 	return host == "localhost" || err == nil && addr.IsLoopback()
 }
 
-// CheckTypes returns an error for the first type that is not in [outbox.EventTypes].
-func CheckTypes(types []outbox.EventType) error {
+// CheckTypes returns an error for the first type that is not in [events.Types].
+func CheckTypes(types []events.Type) error {
 	for _, t := range types {
-		if !slices.Contains(outbox.EventTypes, t) {
-			return fmt.Errorf("%q is not an event type; use one of %q", t, outbox.EventTypes)
+		if !slices.Contains(events.Types, t) {
+			return fmt.Errorf("%q is not an event type; use one of %q", t, events.Types)
 		}
 	}
 	return nil
@@ -96,7 +96,7 @@ func CheckTypes(types []outbox.EventType) error {
 
 // Create adds an endpoint for the caller's future events, and returns its id and its signing secret ("whsec_…").
 func (s *Endpoints) Create(
-	ctx context.Context, callerID, address string, types []outbox.EventType,
+	ctx context.Context, callerID, address string, types []events.Type,
 ) (id uuid.UUID, secret string, err error) {
 	if err := errors.Join(CheckURL(address), CheckTypes(types)); err != nil {
 		return id, "", err
@@ -108,17 +108,15 @@ func (s *Endpoints) Create(
 }
 
 func (s *Endpoints) insert(
-	ctx context.Context, callerID, address string, types []outbox.EventType,
+	ctx context.Context, callerID, address string, types []events.Type,
 ) (id uuid.UUID, secret string, err error) {
-	if id, err = uuid.NewV7(); err != nil {
-		return id, "", fmt.Errorf("making an endpoint id: %w", err)
-	}
+	id = uuid.NewV7()
 	key := newSecret()
 	err = pgx.BeginFunc(ctx, s.db, func(tx pgx.Tx) error {
 		tag, err := tx.Exec(ctx, `
 			INSERT INTO webhook_endpoints (endpoint_id, caller_id, url, types, secret, rests_until)
 			SELECT $1, caller_id, url, $4, $5, `+awake+` FROM callers, (SELECT $3::text AS url) AS u WHERE caller_id = $2`,
-			id, callerID, address, append([]outbox.EventType{}, types...), s.keyring.seal(id, key))
+			id, callerID, address, append([]events.Type{}, types...), s.keyring.seal(id, key))
 		if err != nil {
 			return err
 		}

@@ -8,12 +8,13 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/prometheus/client_golang/prometheus/testutil"
 	"github.com/stretchr/testify/require"
 
-	"waybill/outbox"
+	"waybill/outbox/events"
+	"waybill/storage/audit"
 	"waybill/test/testfile"
 )
 
@@ -24,14 +25,14 @@ func TestEndpoints(t *testing.T) {
 	w := newWorld(t)
 	ctx := t.Context()
 	const url = "https://orders.example.com/waybill"
-	id, secret, err := w.endpoints.Create(ctx, "fulfilment", url, []outbox.EventType{outbox.LabelVoided})
+	id, secret, err := w.endpoints.Create(ctx, "fulfilment", url, []events.Type{events.LabelVoided})
 	require.NoError(t, err)
 	require.Regexp(t, `^whsec_[A-Za-z0-9+/]{43}=$`, secret)
 	_, _, err = w.endpoints.Create(ctx, "fulfilment", url, nil)
 	require.ErrorIs(t, err, ErrTaken, "everything would come twice")
 	_, _, err = w.endpoints.Create(ctx, "nobody", url, nil)
 	require.ErrorIs(t, err, ErrUnknownCaller)
-	_, _, err = w.endpoints.Create(ctx, "returns", url, []outbox.EventType{"label.lost"})
+	_, _, err = w.endpoints.Create(ctx, "returns", url, []events.Type{"label.lost"})
 	require.ErrorContains(t, err, "label.lost")
 	again, err := w.endpoints.Rotate(ctx, id)
 	require.NoError(t, err)
@@ -47,7 +48,7 @@ func TestEndpoints(t *testing.T) {
 	require.Len(t, all, 2)
 	require.Equal(t, id, all[0].ID)
 	require.NotNil(t, all[0].DisabledAt)
-	require.Equal(t, []outbox.EventType{outbox.LabelVoided}, all[0].Types)
+	require.Equal(t, []events.Type{events.LabelVoided}, all[0].Types)
 	require.Equal(t, second, all[1].ID)
 	require.Nil(t, all[1].DisabledAt)
 }
@@ -162,7 +163,7 @@ func TestSweep(t *testing.T) {
 func TestEndpointChangesAreAudited(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	ctx := outbox.WithActor(t.Context(), "ada", "")
+	ctx := audit.WithActor(t.Context(), "ada")
 	id, _, err := w.endpoints.Create(ctx, "fulfilment", "https://orders.example.com/token?secret=1", nil)
 	require.NoError(t, err)
 	_, err = w.endpoints.Rotate(ctx, id)

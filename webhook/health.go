@@ -10,7 +10,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"waybill/internal/platform/monitor"
+	"waybill/internal/monitor"
 )
 
 const (

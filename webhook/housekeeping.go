@@ -10,8 +10,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promauto"
 
-	"waybill/internal/platform/monitor"
-	"waybill/internal/platform/position"
+	"waybill/internal/monitor"
+	"waybill/internal/position"
 )
 
 const (

@@ -8,8 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
-
-	"github.com/google/uuid"
+	"uuid"
 )
 
 // KeysVariable is the environment variable that holds the keys of a [Keyring].

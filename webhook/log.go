@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 )
 
@@ -37,10 +37,7 @@ func (s *Endpoints) Log(ctx context.Context, id uuid.UUID, undelivered bool, mos
 
 // Test queues a test event, and returns the first attempt to deliver it. It waits for a worker until ctx ends.
 func (s *Endpoints) Test(ctx context.Context, id uuid.UUID) (Try, error) {
-	eventID, err := uuid.NewV7()
-	if err != nil {
-		return Try{}, fmt.Errorf("making an event id: %w", err)
-	}
+	eventID := uuid.NewV7()
 	if err := pgx.BeginFunc(ctx, s.db, func(tx pgx.Tx) error {
 		if _, err := wake(ctx, tx, id); err != nil {
 			return err

@@ -6,18 +6,19 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/outbox"
+	"waybill/outbox/accept"
+	"waybill/outbox/query"
 )
 
 func TestCancellationNamesTheOrderAsSent(t *testing.T) {
 	t.Parallel()
 	w, r := newWorld(t), newReceiver(t)
 	endpoint, _ := w.endpoint(r.url)
-	first := outbox.Parcel{ParcelNo: 1, LabelVersion: 1}
-	for i, p := range []outbox.Parcel{
+	first := query.Parcel{ParcelNo: 1, LabelVersion: 1}
+	for i, p := range []query.Parcel{
 		first.WithOrder("", "7", true), first.WithOrder("eu", "7", false), first.WithOrder("eu", `#"7"`, true),
 	} {
-		a, err := w.box.Accept(t.Context(), outbox.Submission{CallerID: "fulfilment", Key: p.Shop + p.Order(), RequestID: "r", Carrier: "sim", Parcel: p})
+		a, err := w.box.Orders.Accept(t.Context(), accept.Submission{CallerID: "fulfilment", Key: p.Shop + p.Order(), RequestID: "r", Carrier: "sim", Parcel: p})
 		require.NoError(t, err)
 		_, err = w.box.Cancel(t.Context(), "fulfilment", a.IntentID, "")
 		require.NoError(t, err)
@@ -60,17 +61,17 @@ func TestEventCarriesMetadataUntilItIsErased(t *testing.T) {
 	w, r := newWorld(t), newReceiver(t)
 	endpoint, _ := w.endpoint(r.url)
 	for i, erased := range []bool{false, true} {
-		p := outbox.Parcel{OrderID: int64(i + 1), ParcelNo: 1, LabelVersion: 1}
-		a, err := w.box.Accept(t.Context(), outbox.Submission{
+		p := query.Parcel{OrderID: int64(i + 1), ParcelNo: 1, LabelVersion: 1}
+		a, err := w.box.Orders.Accept(t.Context(), accept.Submission{
 			CallerID: "fulfilment", Key: p.Order(), RequestID: "r", Carrier: "sim", Parcel: p,
-			Metadata: outbox.NewMetadata(map[string]string{"wave": `"7" <b>`}),
+			Metadata: query.NewMetadata(map[string]string{"wave": `"7" <b>`}),
 		})
 		require.NoError(t, err)
 		_, err = w.box.Cancel(t.Context(), "fulfilment", a.IntentID, "")
 		require.NoError(t, err)
 		want := &map[string]string{"wave": `"7" <b>`}
 		if erased {
-			_, err = w.box.EraseOrder(t.Context(), "", p.Order(), "ada", "asked")
+			_, err = w.box.Maintenance.EraseOrder(t.Context(), "", p.Order(), "ada", "asked")
 			require.NoError(t, err)
 			want = nil
 		}

@@ -4,7 +4,7 @@ import (
 	"context"
 	"fmt"
 
-	"waybill/internal/platform/loop"
+	"waybill/internal/loop"
 )
 
 // A failing endpoint gets only a probe after each rest. If its events arrive faster than that, most of them never get

@@ -3,12 +3,12 @@ package webhook
 import (
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/platform/eventqueue"
-	"waybill/internal/platform/position"
+	"waybill/internal/eventqueue"
+	"waybill/internal/position"
 	"waybill/test/kafkarig"
 	"waybill/test/testdb"
 )
@@ -47,7 +47,7 @@ func TestFailingEventHoldsNoPosition(t *testing.T) {
 	fresh, _ = eventqueue.Starts(w.sender.tracker.Positions(), id)
 	require.WithinDuration(t, time.Now(), fresh, 10*time.Minute, "a due retry does not move the position of new events")
 	w.exec(`DELETE FROM river_job`)
-	require.NoError(t, w.box.RequeueEvents(t.Context()))
+	require.NoError(t, w.box.Maintenance.RequeueEvents(t.Context()))
 	require.Equal(t, 1, w.count(`SELECT count(*) FROM river_job WHERE kind = 'send_events'`))
 	w.ring(id)
 	require.Len(t, r.all(), 2)

@@ -19,8 +19,8 @@ import (
 	"code.dny.dev/ssrf"
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 
-	"waybill/internal/platform/fault"
-	"waybill/internal/platform/tracing"
+	"waybill/internal/fault"
+	"waybill/internal/tracing"
 )
 
 const (

@@ -6,14 +6,14 @@ import (
 	"slices"
 	"sync"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"go.uber.org/zap"
 
-	"waybill/internal/platform/kafka"
-	"waybill/internal/platform/loop"
-	"waybill/internal/platform/monitor"
-	"waybill/internal/platform/tracing"
+	"waybill/internal/kafka"
+	"waybill/internal/loop"
+	"waybill/internal/monitor"
+	"waybill/internal/tracing"
 )
 
 const (

@@ -5,11 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/operations/audit"
+	"waybill/storage/audit"
 )
 
 // Redeliver sends an event again to one endpoint, even if it was delivered. It is recorded in the audit log;

@@ -5,11 +5,11 @@ import (
 	"sync"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
-	"waybill/outbox"
+	"waybill/storage/audit"
 )
 
 func TestRedeliveryIsAuditedOnce(t *testing.T) {
@@ -32,7 +32,7 @@ func TestRedeliveryIsAuditedOnce(t *testing.T) {
 	var errs [len(counts)]error
 	for i := range counts {
 		repeats.Go(func() {
-			counts[i], errs[i] = w.endpoints.RedeliverSince(outbox.WithActor(t.Context(), "ada", "outage"), id, time.Time{})
+			counts[i], errs[i] = w.endpoints.RedeliverSince(audit.WithReason(audit.WithActor(t.Context(), "ada"), "outage"), id, time.Time{})
 		})
 	}
 	repeats.Wait()

@@ -9,17 +9,17 @@ import (
 	"net/netip"
 	"sync"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/riverqueue/river"
 	"go.uber.org/zap"
 
-	"waybill/internal/platform/eventqueue"
-	"waybill/internal/platform/position"
-	"waybill/internal/platform/tracing"
-	"waybill/outbox"
+	"waybill/internal/eventqueue"
+	"waybill/internal/position"
+	"waybill/internal/tracing"
+	"waybill/outbox/jobs"
 )
 
 // turn is how long a job keeps starting batches before it yields. Yielding costs a poll of the queue, so
@@ -44,7 +44,7 @@ type Config struct {
 
 // Sender works the jobs that send events. Any number may run at once.
 type Sender struct {
-	river.WorkerDefaults[outbox.SendEvents]
+	river.WorkerDefaults[jobs.SendEvents]
 
 	db      *pgxpool.Pool
 	cfg     Config
@@ -77,10 +77,10 @@ func (s *Sender) Watch(ctx context.Context) { s.tracker.Run(ctx, s.cfg.Logger) }
 func (s *Sender) Close() { s.client.CloseIdleConnections() }
 
 // Timeout returns River's time limit for one job.
-func (s *Sender) Timeout(*river.Job[outbox.SendEvents]) time.Duration { return lease }
+func (s *Sender) Timeout(*river.Job[jobs.SendEvents]) time.Duration { return lease }
 
 // Work sends one endpoint's due events in batches.
-func (s *Sender) Work(ctx context.Context, job *river.Job[outbox.SendEvents]) (again error) {
+func (s *Sender) Work(ctx context.Context, job *river.Job[jobs.SendEvents]) (again error) {
 	id := job.Args.EndpointID
 	if !s.enter(id) {
 		return nil

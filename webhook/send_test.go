@@ -7,14 +7,15 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/riverqueue/river"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
 
-	"waybill/outbox"
+	"waybill/outbox/jobs"
+	"waybill/outbox/revise"
 )
 
 // TestSend: what a receiver gets, to the byte.
@@ -31,7 +32,7 @@ func TestSend(t *testing.T) {
 		got := r.all()[0]
 		require.NoError(t, got.verify(secret))
 		require.Equal(t, "application/json", got.header.Get("Content-Type"))
-		require.Equal(t, uuid.Version(7), uuid.MustParse(got.id()).Version())
+		require.Equal(t, byte(7), uuid.MustParse(got.id())[6]>>4, "the UUID's version")
 		require.Equal(t, fmt.Sprintf(
 			`{"type":"intent.purchased","timestamp":%q,"data":{"intent_id":%q,"order_id":1,"parcel_no":1,"label_version":1,`+
 				`"carrier":"sim","label_id":%q,"tracking_no":%q,"cost_cents":612,"currency":"USD","revision":1}}`,
@@ -45,9 +46,9 @@ func TestSend(t *testing.T) {
 		w, r := newWorld(t), newReceiver(t)
 		i := w.buy()
 		id, secret := w.endpoint(r.url)
-		_, err := w.box.Revise(t.Context(), "fulfilment", i.LabelID, outbox.Change{Void: true}, nil)
+		_, err := w.box.Revisions.Revise(t.Context(), "fulfilment", i.LabelID, revise.Change{Void: true}, nil)
 		require.NoError(t, err)
-		require.NoError(t, w.voider.Work(t.Context(), job(outbox.VoidLabel{LabelID: i.LabelID, Carrier: "sim"})))
+		require.NoError(t, w.voider.Work(t.Context(), job(jobs.VoidLabel{LabelID: i.LabelID, Carrier: "sim"})))
 		w.ring(id)
 		require.Len(t, r.all(), 1, "an endpoint hears of nothing that was before it")
 		require.NoError(t, r.all()[0].verify(secret))
@@ -210,7 +211,7 @@ func TestABacklog(t *testing.T) {
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		for other.Work(t.Context(), job(outbox.SendEvents{EndpointID: id})) != nil {
+		for other.Work(t.Context(), job(jobs.SendEvents{EndpointID: id})) != nil {
 		}
 	}()
 	w.ring(id)
@@ -231,7 +232,7 @@ func TestOneJobSendsBatchesUntilItsTurnEnds(t *testing.T) {
 	w.sender.cfg.Now = func() time.Time { return began.Add(time.Duration(len(r.all())/atOnce) * (turn / 2)) }
 
 	var snooze *river.JobSnoozeError
-	require.ErrorAs(t, w.sender.Work(t.Context(), job(outbox.SendEvents{EndpointID: id})), &snooze)
+	require.ErrorAs(t, w.sender.Work(t.Context(), job(jobs.SendEvents{EndpointID: id})), &snooze)
 	require.Len(t, r.all(), 2*atOnce)
 }
 
@@ -252,11 +253,11 @@ func TestOneThatHangsHoldsUpNoOther(t *testing.T) {
 	quickID, _ := w.endpoint(quick.url)
 	w.buy()
 	told := make(chan error, 1)
-	go func() { told <- w.sender.Work(t.Context(), job(outbox.SendEvents{EndpointID: slowID})) }()
+	go func() { told <- w.sender.Work(t.Context(), job(jobs.SendEvents{EndpointID: slowID})) }()
 	<-hangs
 	w.buy()
 	for range 5 {
-		require.NoError(t, w.sender.Work(t.Context(), job(outbox.SendEvents{EndpointID: slowID})), "it has somebody already")
+		require.NoError(t, w.sender.Work(t.Context(), job(jobs.SendEvents{EndpointID: slowID})), "it has somebody already")
 	}
 	require.Len(t, slow.all(), 1, "nobody else waits for it")
 	w.ring(quickID)

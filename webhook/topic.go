@@ -4,11 +4,10 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"uuid"
 
-	"github.com/google/uuid"
-
-	"waybill/internal/platform/kafka"
-	"waybill/outbox"
+	"waybill/internal/kafka"
+	"waybill/outbox/events"
 )
 
 // A Kafka topic is an endpoint whose URL is topicScheme and the topic's name. Its rests_until is always
@@ -37,9 +36,9 @@ func (e Endpoint) Topic() string {
 }
 
 // CreateTopic adds an endpoint that publishes the caller's events to an existing Kafka topic.
-func (s *Endpoints) CreateTopic(ctx context.Context, callerID, topic string, types []outbox.EventType) (uuid.UUID, error) {
+func (s *Endpoints) CreateTopic(ctx context.Context, callerID, topic string, types []events.Type) (uuid.UUID, error) {
 	if err := errors.Join(kafka.CheckTopicName(topic), CheckTypes(types)); err != nil {
-		return uuid.Nil, err
+		return uuid.Nil(), err
 	}
 	id, _, err := s.insert(ctx, callerID, topicScheme+topic, types) // The table requires a secret, which stays unused.
 	if errors.Is(err, ErrTaken) {

@@ -5,13 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/platform/bykey"
-	"waybill/internal/platform/columns"
-	"waybill/internal/platform/eventqueue"
+	"waybill/internal/bykey"
+	"waybill/internal/columns"
+	"waybill/internal/eventqueue"
 )
 
 // topicQueue selects the events that endpoint e publishes next, in order, from start.retries on. A failure of the topic

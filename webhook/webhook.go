@@ -25,8 +25,7 @@ import (
 	"encoding/json/jsontext"
 	"encoding/json/v2"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 )
 
 // Event is the body of a webhook. It contains no names or addresses, unless the caller put them in its metadata.

@@ -12,8 +12,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/riverqueue/river"
@@ -25,6 +25,12 @@ import (
 
 	"waybill/carrier"
 	"waybill/outbox"
+	"waybill/outbox/accept"
+	"waybill/outbox/jobs"
+	"waybill/outbox/machine"
+	"waybill/outbox/purchase"
+	"waybill/outbox/query"
+	"waybill/outbox/void"
 	"waybill/test"
 	"waybill/test/testdb"
 )
@@ -60,8 +66,8 @@ type world struct {
 	t         *testing.T
 	db        *pgxpool.Pool
 	box       *outbox.Outbox
-	buyer     *outbox.Buyer
-	voider    *outbox.Voider
+	buyer     *purchase.Worker
+	voider    *void.Voider
 	endpoints *Endpoints
 	sender    *Sender
 	orders    int64
@@ -80,8 +86,8 @@ func newWorld(t *testing.T) *world {
 	})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, box.Close(ctx)) })
-	accounts := map[string]outbox.Account{"sim": {Carrier: shop{}, Timeout: time.Second}}
-	buyer, err := box.NewBuyer(accounts)
+	accounts := map[string]purchase.Account{"sim": {Carrier: shop{}, Timeout: time.Second}}
+	buyer, err := box.Purchases.NewWorker(accounts)
 	require.NoError(t, err)
 	w := &world{t: t, db: db, box: box, buyer: buyer, voider: box.NewVoider(accounts), endpoints: NewEndpoints(db)}
 	w.sender = w.newSender(zaptest.NewLogger(t), loopback...)
@@ -106,20 +112,20 @@ func (w *world) count(sql string, args ...any) int {
 }
 
 // buy has a label bought for the caller fulfilment, and returns its intent.
-func (w *world) buy() outbox.Intent {
+func (w *world) buy() query.Intent {
 	w.t.Helper()
 	w.orders++
 	address := carrier.Address{Name: "Ada Jones", Street1: "12 Elm Street", City: "Portland", PostalCode: "97205", Country: "US"}
-	a, err := w.box.Accept(w.t.Context(), outbox.Submission{
+	a, err := w.box.Orders.Accept(w.t.Context(), accept.Submission{
 		CallerID: "fulfilment", Key: fmt.Sprintf("label:%d:1:v1", w.orders), RequestID: "r", Carrier: "sim",
-		Parcel:   outbox.Parcel{ParcelNo: 1, LabelVersion: 1}.WithOrder(w.shop, strconv.FormatInt(w.orders, 10), false),
+		Parcel:   query.Parcel{ParcelNo: 1, LabelVersion: 1}.WithOrder(w.shop, strconv.FormatInt(w.orders, 10), false),
 		Shipment: carrier.Shipment{Service: "ground", WeightG: 1450, ShipFrom: address, ShipTo: address, Format: carrier.PDF},
 	})
 	require.NoError(w.t, err)
-	require.NoError(w.t, w.buyer.Work(w.t.Context(), job(outbox.BuyLabel{IntentID: a.IntentID, Carrier: "sim"})))
+	require.NoError(w.t, w.buyer.Work(w.t.Context(), job(jobs.BuyLabel{IntentID: a.IntentID, Carrier: "sim"})))
 	i, err := w.box.Intent(w.t.Context(), "fulfilment", a.IntentID)
 	require.NoError(w.t, err)
-	require.Equal(w.t, outbox.Purchased, i.State)
+	require.Equal(w.t, machine.Purchased, i.State)
 	return i
 }
 
@@ -139,7 +145,7 @@ func (w *world) endpoint(url string) (uuid.UUID, string) {
 func (w *world) ring(id uuid.UUID) (rounds int) {
 	w.t.Helper()
 	for err := river.JobSnooze(0); err != nil; rounds++ {
-		err = w.sender.Work(w.t.Context(), job(outbox.SendEvents{EndpointID: id}))
+		err = w.sender.Work(w.t.Context(), job(jobs.SendEvents{EndpointID: id}))
 		require.Less(w.t, rounds, 100)
 	}
 	return rounds

@@ -3,7 +3,7 @@ package catalog
 import (
 	"fmt"
 
-	"waybill/internal/platform/settingsfile"
+	"waybill/internal/settingsfile"
 )
 
 // Account identifies a carrier entry.

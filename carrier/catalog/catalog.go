@@ -14,11 +14,11 @@ import (
 	"time"
 
 	"waybill/carrier"
+	"waybill/carrier/carrierkind"
 	"waybill/carrier/internal/limits"
 	"waybill/carrier/internal/normalize"
-	"waybill/internal/contract/carrierkind"
-	"waybill/internal/platform/settingsfile"
-	"waybill/internal/platform/yamlconf"
+	"waybill/internal/settingsfile"
+	"waybill/internal/yamlconf"
 )
 
 // Catalog holds the configured accounts. It does not change while the process runs.

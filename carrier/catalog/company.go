@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"strings"
 
-	"waybill/internal/contract/carrierkind"
+	"waybill/carrier/carrierkind"
 )
 
 // knownCompany matches a kind, one of EasyPost's names for a carrier, or the start of a ShipEngine service code.

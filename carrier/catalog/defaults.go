@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"waybill/carrier"
+	"waybill/carrier/carrierkind"
 	"waybill/carrier/internal/geo"
-	"waybill/internal/contract/carrierkind"
 )
 
 // withDefaults fills in what an entry leaves to its kind and to the top of the file.

@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/internal/contract/carrierkind"
+	"waybill/carrier/carrierkind"
 )
 
 // Loading opens no connection, so the carriers' hosts are never contacted.

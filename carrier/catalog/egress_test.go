@@ -16,7 +16,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
-	"waybill/internal/platform/egress"
+	"waybill/internal/egress"
 )
 
 // tunnel is a proxy that requires the credentials u:p and connects only to target.

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"waybill/carrier"
-	"waybill/internal/contract/carrierkind"
-	"waybill/internal/platform/egress"
-	"waybill/internal/platform/yamlconf"
+	"waybill/carrier/carrierkind"
+	"waybill/internal/egress"
+	"waybill/internal/yamlconf"
 )
 
 // entry is one carrier in the file.

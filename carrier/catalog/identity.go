@@ -10,7 +10,7 @@ import (
 	"reflect"
 	"strings"
 
-	"waybill/internal/platform/egress"
+	"waybill/internal/egress"
 )
 
 // Identity describes an account for comparison with the accounts of other processes and earlier starts.

@@ -16,7 +16,7 @@ import (
 	"waybill/carrier/sim"
 	"waybill/carrier/ups"
 	"waybill/carrier/usps"
-	"waybill/internal/platform/yamlconf"
+	"waybill/internal/yamlconf"
 )
 
 // adapters registers the kinds of carriers.

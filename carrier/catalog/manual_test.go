@@ -9,15 +9,15 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"waybill/carrier/carrierkind"
 	"waybill/carrier/easypost"
 	"waybill/carrier/easyship"
 	"waybill/carrier/fedex"
 	"waybill/carrier/shipengine"
 	"waybill/carrier/ups"
 	"waybill/carrier/usps"
-	"waybill/internal/contract/carrierkind"
-	"waybill/internal/platform/egress"
-	"waybill/internal/platform/yamlconf"
+	"waybill/internal/egress"
+	"waybill/internal/yamlconf"
 	"waybill/test/testfile"
 )
 

@@ -7,9 +7,9 @@ import (
 	"regexp"
 	"strings"
 
-	"waybill/internal/platform/settingsfile"
-	"waybill/internal/platform/suggest"
-	"waybill/internal/platform/yamlconf"
+	"waybill/internal/settingsfile"
+	"waybill/internal/suggest"
+	"waybill/internal/yamlconf"
 )
 
 // checklist collects an error for each requirement that a section of the file does not meet.

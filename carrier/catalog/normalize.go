@@ -11,8 +11,8 @@ import (
 	"waybill/carrier/internal/calendar"
 	"waybill/carrier/internal/limits"
 	"waybill/carrier/internal/normalize"
-	"waybill/internal/platform/suggest"
-	"waybill/internal/platform/timezone"
+	"waybill/internal/suggest"
+	"waybill/internal/timezone"
 )
 
 // Normalize prepares a shipment for the named account: it cleans up the text, fills in the ship date

@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"waybill/internal/platform/settingsfile"
+	"waybill/internal/settingsfile"
 )
 
 // source is where secrets come from.

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"strings"
 
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 var extraCodes = map[string]invoice.Kind{

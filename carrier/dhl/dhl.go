@@ -12,8 +12,8 @@ import (
 	"strings"
 
 	"waybill/carrier"
-	"waybill/reconcile/invoice"
-	"waybill/reconcile/sheet"
+	"waybill/carrier/invoice"
+	"waybill/carrier/sheet"
 )
 
 // Carrier is how labels and invoice lines name DHL.

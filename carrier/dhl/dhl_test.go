@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/dhl"
-	"waybill/reconcile/invoice"
-	"waybill/reconcile/invoice/invoicetest"
+	"waybill/carrier/invoice"
+	"waybill/carrier/invoice/invoicetest"
 	"waybill/test/testfile"
 )
 

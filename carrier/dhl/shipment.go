@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"waybill/carrier"
-	"waybill/reconcile/invoice"
-	"waybill/reconcile/sheet"
+	"waybill/carrier/invoice"
+	"waybill/carrier/sheet"
 )
 
 // shipment makes the lines of a shipment's charges. They add up to the row's total, tax included.

@@ -5,8 +5,8 @@ import (
 	"io"
 
 	"waybill/carrier"
-	"waybill/reconcile/invoice"
-	"waybill/reconcile/sheet"
+	"waybill/carrier/invoice"
+	"waybill/carrier/sheet"
 )
 
 // invoiceCarrier is how labels and invoice lines name EasyPost. The carrier that an EasyPost report names beside

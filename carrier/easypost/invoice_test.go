@@ -6,8 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/easypost"
-	"waybill/reconcile/invoice"
-	"waybill/reconcile/invoice/invoicetest"
+	"waybill/carrier/invoice"
+	"waybill/carrier/invoice/invoicetest"
 	"waybill/test/testfile"
 )
 

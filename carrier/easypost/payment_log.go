@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"waybill/carrier"
-	"waybill/reconcile/invoice"
-	"waybill/reconcile/sheet"
+	"waybill/carrier/invoice"
+	"waybill/carrier/sheet"
 )
 
 // PaymentLog is the dialect of the report payment_log, which lists the wallet's transactions. Each day counts as one

@@ -7,19 +7,19 @@ import (
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
 	"waybill/carrier/easyship"
-	"waybill/carrier/sim/simbench"
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/adapterinput"
+	"waybill/test/simbench"
 )
 
 // classes returns the capabilities that match each simulator mode.
-func classes() map[simserver.Mode]carrier.Capabilities {
-	return map[simserver.Mode]carrier.Capabilities{
-		simserver.Keyed: {
+func classes() map[simulator.Mode]carrier.Capabilities {
+	return map[simulator.Mode]carrier.Capabilities{
+		simulator.Keyed: {
 			Key:    &carrier.Key{Window: 24 * time.Hour, Margin: time.Hour},
 			Lookup: &carrier.Lookup{Processing: time.Minute},
 		},
-		simserver.Lookup: {Lookup: &carrier.Lookup{Processing: time.Minute}},
+		simulator.Lookup: {Lookup: &carrier.Lookup{Processing: time.Minute}},
 	}
 }
 
@@ -38,7 +38,7 @@ func TestConformance(t *testing.T) {
 
 const secret = "easyship-token"
 
-func newBench(t *testing.T, mode simserver.Mode, capabilities carrier.Capabilities) carriertest.Bench {
+func newBench(t *testing.T, mode simulator.Mode, capabilities carrier.Capabilities) carriertest.Bench {
 	t.Helper()
 	return simbench.New(t, simbench.Config{
 		Mode: mode, Secret: secret, Now: time.Now,

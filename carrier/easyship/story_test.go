@@ -7,7 +7,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 )
 
 func order(key string) carrier.Purchase {
@@ -29,7 +29,7 @@ func TestFailureStaysWithItsKey(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			b := newBench(t, simserver.Keyed, classes()[simserver.Keyed])
+			b := newBench(t, simulator.Keyed, classes()[simulator.Keyed])
 			b.Fail(tt.fault)
 			for range 2 {
 				r := b.Carrier.Buy(t.Context(), order("carrier:c:1"))
@@ -50,7 +50,7 @@ func TestFailureStaysWithItsKey(t *testing.T) {
 // TestAnotherBodyUnderTheKey: Easyship does not compare bodies, so the adapter compares the answer.
 func TestAnotherBodyUnderTheKey(t *testing.T) {
 	t.Parallel()
-	b := newBench(t, simserver.Keyed, classes()[simserver.Keyed])
+	b := newBench(t, simulator.Keyed, classes()[simulator.Keyed])
 	p := order("carrier:c:1")
 	require.Equal(t, carrier.Bought, b.Carrier.Buy(t.Context(), p).Outcome)
 	p.Shipment.WeightG += 100

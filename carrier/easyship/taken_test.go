@@ -9,7 +9,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 )
 
 // A lookup must also report what was bought.
@@ -21,7 +21,7 @@ func TestEasyshipSellsWhatPassesCheck(t *testing.T) {
 		SideMM:   900,
 		Lines:    []int{20, 22, 33, 35},
 	}
-	b := newBench(t, simserver.Keyed, classes()[simserver.Keyed])
+	b := newBench(t, simulator.Keyed, classes()[simulator.Keyed])
 	carriertest.Takes(t, b, edges.Draw, func(rt *rapid.T, p carrier.Purchase) {
 		found, err := b.Carrier.Find(t.Context(), carrier.Query{Reference: p.Reference})
 		require.NoError(rt, err)

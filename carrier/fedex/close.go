@@ -10,7 +10,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
-	"waybill/internal/platform/timezone"
+	"waybill/internal/timezone"
 )
 
 const manifestType = "MANIFEST"

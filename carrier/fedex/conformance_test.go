@@ -7,9 +7,9 @@ import (
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
 	"waybill/carrier/fedex"
-	"waybill/carrier/sim/simbench"
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/adapterinput"
+	"waybill/test/simbench"
 )
 
 func TestConformance(t *testing.T) {
@@ -22,7 +22,7 @@ const secret = "fedex-secret"
 func newBench(t *testing.T) carriertest.Bench {
 	t.Helper()
 	return simbench.New(t, simbench.Config{
-		Mode: simserver.Lookup, Secret: secret, Now: time.Now,
+		Mode: simulator.Lookup, Secret: secret, Now: time.Now,
 		Purchase: simbench.PostTo("/fedex/ship/v1/shipments"), // tokens are fetched on the way to it
 	}, shipment(), func(baseURL string) carrier.Carrier {
 		return newAdapter(t, baseURL)

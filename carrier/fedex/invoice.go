@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"waybill/carrier"
-	"waybill/reconcile/invoice"
-	"waybill/reconcile/sheet"
+	"waybill/carrier/invoice"
+	"waybill/carrier/sheet"
 )
 
 // invoiceCarrier is how labels and invoice lines name FedEx.

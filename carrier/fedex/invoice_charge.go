@@ -5,7 +5,7 @@ import (
 	"regexp"
 	"strings"
 
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // chargeNames classify charges. FedEx prints no codes in these files.

@@ -8,9 +8,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/fedex"
+	"waybill/carrier/invoice"
+	"waybill/carrier/invoice/invoicetest"
 	"waybill/reconcile"
-	"waybill/reconcile/invoice"
-	"waybill/reconcile/invoice/invoicetest"
 	"waybill/test/testfile"
 )
 

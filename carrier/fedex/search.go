@@ -11,7 +11,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
-	"waybill/internal/platform/timezone"
+	"waybill/internal/timezone"
 )
 
 // searchTypes are the types under which tracking may file a purchase's CUSTOMER_REFERENCE.

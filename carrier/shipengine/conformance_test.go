@@ -7,9 +7,9 @@ import (
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
 	"waybill/carrier/shipengine"
-	"waybill/carrier/sim/simbench"
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/adapterinput"
+	"waybill/test/simbench"
 )
 
 const secret = "TEST_secret"
@@ -21,7 +21,7 @@ func TestConformance(t *testing.T) {
 
 func newBench(t *testing.T) carriertest.Bench {
 	t.Helper()
-	b := simbench.New(t, simbench.Config{Mode: simserver.Lookup, Secret: secret, Now: time.Now}, shipment(), func(baseURL string) carrier.Carrier {
+	b := simbench.New(t, simbench.Config{Mode: simulator.Lookup, Secret: secret, Now: time.Now}, shipment(), func(baseURL string) carrier.Carrier {
 		return newAdapter(t, baseURL)
 	})
 	b.Unique = true

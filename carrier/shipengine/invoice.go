@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"io"
 
-	"waybill/reconcile/invoice"
-	"waybill/reconcile/sheet"
+	"waybill/carrier/invoice"
+	"waybill/carrier/sheet"
 )
 
 // Adjustments is the dialect of ShipEngine's nightly adjustment reports. They list corrections

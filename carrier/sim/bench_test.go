@@ -10,15 +10,15 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/sim"
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/testsim"
 )
 
 // BenchmarkBuy is adapter and carrier together, over HTTP and with every charge on disk.
 func BenchmarkBuy(b *testing.B) {
-	_, url := testsim.Start(b, simserver.Config{Now: time.Now})
+	_, url := testsim.Start(b, simulator.Config{Now: time.Now})
 	adapter, err := sim.New(sim.Config{
-		Name: "sim", BaseURL: url, Account: "SIM-1", Currency: "USD", Capabilities: classes()[simserver.Keyed],
+		Name: "sim", BaseURL: url, Account: "SIM-1", Currency: "USD", Capabilities: classes()[simulator.Keyed],
 	})
 	require.NoError(b, err)
 	b.Cleanup(adapter.Close)

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/testsim"
 )
 
@@ -27,7 +27,7 @@ func TestUntrustedCertificateIsNotBought(t *testing.T) {
 	server.StartTLS()
 	t.Cleanup(server.Close)
 
-	r := newAdapter(t, server.URL, classes()[simserver.Blind]).Buy(t.Context(), onePurchase())
+	r := newAdapter(t, server.URL, classes()[simulator.Blind]).Buy(t.Context(), onePurchase())
 
 	require.Equal(t, carrier.NotBought, r.Outcome)
 	require.Contains(t, r.Message, "certificate")
@@ -36,8 +36,8 @@ func TestUntrustedCertificateIsNotBought(t *testing.T) {
 // TestWrongSecretIsNotBought: credentials are checked before the order is read.
 func TestWrongSecretIsNotBought(t *testing.T) {
 	t.Parallel()
-	server, url := testsim.Start(t, simserver.Config{Secret: "another", Now: time.Now})
-	a := newAdapter(t, url, classes()[simserver.Keyed])
+	server, url := testsim.Start(t, simulator.Config{Secret: "another", Now: time.Now})
+	a := newAdapter(t, url, classes()[simulator.Keyed])
 
 	r := a.Buy(t.Context(), onePurchase())
 
@@ -62,7 +62,7 @@ func TestLongAnswerIsUnknown(t *testing.T) {
 		}
 	}))
 	t.Cleanup(front.Close)
-	r := newAdapter(t, front.URL, classes()[simserver.Keyed]).Buy(t.Context(), onePurchase())
+	r := newAdapter(t, front.URL, classes()[simulator.Keyed]).Buy(t.Context(), onePurchase())
 	require.Equal(t, carrier.Unknown, r.Outcome)
 	require.Equal(t, "malformed_answer", r.Code)
 }
@@ -80,7 +80,7 @@ func TestAnswerThatIsNoHTTPIsNotQuoted(t *testing.T) {
 		_ = conn.Close()
 	}))
 	t.Cleanup(front.Close)
-	a := newAdapter(t, front.URL, classes()[simserver.Keyed])
+	a := newAdapter(t, front.URL, classes()[simulator.Keyed])
 	r := a.Buy(t.Context(), onePurchase())
 	require.Equal(t, carrier.Unknown, r.Outcome)
 	require.Equal(t, "sent, but no response: connection lost, or not an HTTP response", r.Message)

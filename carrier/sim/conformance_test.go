@@ -7,21 +7,21 @@ import (
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
 	"waybill/carrier/sim"
-	"waybill/carrier/sim/simbench"
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/adapterinput"
+	"waybill/test/simbench"
 )
 
 // classes returns the capabilities that match each simulator mode.
-func classes() map[simserver.Mode]carrier.Capabilities {
-	return map[simserver.Mode]carrier.Capabilities{
-		simserver.Keyed: {
+func classes() map[simulator.Mode]carrier.Capabilities {
+	return map[simulator.Mode]carrier.Capabilities{
+		simulator.Keyed: {
 			Key:    &carrier.Key{},
 			Lookup: &carrier.Lookup{Processing: time.Minute},
 			Void:   true,
 		},
-		simserver.Lookup: {Lookup: &carrier.Lookup{Processing: time.Minute}, Void: true},
-		simserver.Blind:  {},
+		simulator.Lookup: {Lookup: &carrier.Lookup{Processing: time.Minute}, Void: true},
+		simulator.Blind:  {},
 	}
 }
 
@@ -42,7 +42,7 @@ func TestAfterPurchase(t *testing.T) {
 	t.Parallel()
 	setup := func(t *testing.T) carriertest.Bench {
 		t.Helper()
-		return newBench(t, simserver.Keyed, classes()[simserver.Keyed])
+		return newBench(t, simulator.Keyed, classes()[simulator.Keyed])
 	}
 	t.Run("Pieces", func(t *testing.T) { t.Parallel(); carriertest.RunPieces(t, setup) })
 	t.Run("Manifests", func(t *testing.T) { t.Parallel(); carriertest.RunManifests(t, setup) })
@@ -51,7 +51,7 @@ func TestAfterPurchase(t *testing.T) {
 
 const secret = "sim-secret"
 
-func newBench(t *testing.T, mode simserver.Mode, capabilities carrier.Capabilities) carriertest.Bench {
+func newBench(t *testing.T, mode simulator.Mode, capabilities carrier.Capabilities) carriertest.Bench {
 	t.Helper()
 	b := simbench.New(t, simbench.Config{Mode: mode, Secret: secret, Now: time.Now}, shipment(), func(baseURL string) carrier.Carrier {
 		return newAdapter(t, baseURL, capabilities)

@@ -10,13 +10,13 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 )
 
 // A lookup must also report the same address, because adopting a label depends on it.
 func TestSimSellsWhatPassesCheck(t *testing.T) {
 	t.Parallel()
-	b := newBench(t, simserver.Keyed, classes()[simserver.Keyed])
+	b := newBench(t, simulator.Keyed, classes()[simulator.Keyed])
 	carriertest.Takes(t, b, drawShipment, func(rt *rapid.T, p carrier.Purchase) {
 		found, err := b.Carrier.Find(t.Context(), carrier.Query{Reference: p.Reference})
 		require.NoError(rt, err)

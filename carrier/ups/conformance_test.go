@@ -8,15 +8,15 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
-	"waybill/carrier/sim/simbench"
-	"waybill/carrier/sim/simserver"
 	"waybill/carrier/ups"
+	"waybill/simulator"
 	"waybill/test/adapterinput"
+	"waybill/test/simbench"
 )
 
 func newBench(t *testing.T) carriertest.Bench {
 	t.Helper()
-	cfg := simbench.Config{Mode: simserver.Lookup, Secret: "secret", Now: time.Now, Purchase: simbench.PostTo("/ups/api/shipments/v2409/ship")}
+	cfg := simbench.Config{Mode: simulator.Lookup, Secret: "secret", Now: time.Now, Purchase: simbench.PostTo("/ups/api/shipments/v2409/ship")}
 	shipment := simbench.Shipment("03")
 	shipment.Format = carrier.ZPL // converting images is slow under the race detector
 	return simbench.New(t, cfg, shipment, func(baseURL string) carrier.Carrier {

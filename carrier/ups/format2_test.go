@@ -7,7 +7,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/carrier/sim/simbench"
+	"waybill/test/simbench"
 	"waybill/test/testfile"
 )
 

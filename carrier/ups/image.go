@@ -7,8 +7,8 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
-	"waybill/carrier/internal/pdf"
-	"waybill/internal/platform/labelimage"
+	"waybill/internal/labelimage"
+	"waybill/internal/pdf"
 )
 
 // wireImage is the label of one package. Its HTMLImage and PDF417 are not read, because they are not documents of

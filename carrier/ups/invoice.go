@@ -4,8 +4,8 @@ import (
 	"io"
 	"strings"
 
-	"waybill/reconcile/invoice"
-	"waybill/reconcile/sheet"
+	"waybill/carrier/invoice"
+	"waybill/carrier/sheet"
 )
 
 // Carrier is how labels and invoice lines name UPS.

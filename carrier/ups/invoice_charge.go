@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // charge is the codes by which UPS sorts a charge, from the coarse to the fine. They are the same in every

@@ -3,8 +3,8 @@ package ups
 import (
 	"strings"
 
-	"waybill/reconcile/invoice"
-	"waybill/reconcile/sheet"
+	"waybill/carrier/invoice"
+	"waybill/carrier/sheet"
 )
 
 // Where the columns stand, counted from 1 as UPS's dictionary does.

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"strings"
 
-	"waybill/reconcile/invoice"
-	"waybill/reconcile/sheet"
+	"waybill/carrier/invoice"
+	"waybill/carrier/sheet"
 )
 
 // summarySections classify the rows of the summary CSV by the parts of their Invoice Section.

@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"strings"
 
-	"waybill/reconcile/invoice"
-	"waybill/reconcile/sheet"
+	"waybill/carrier/invoice"
+	"waybill/carrier/sheet"
 )
 
 // summaryTotals holds the totals of a summary CSV by invoice number. A file may state an invoice's Amount Due

@@ -11,7 +11,7 @@ import (
 	"waybill/carrier/internal/carrierhttp"
 	"waybill/carrier/internal/limits"
 	"waybill/carrier/internal/units"
-	"waybill/internal/platform/timezone"
+	"waybill/internal/timezone"
 )
 
 type object = carrierhttp.Object

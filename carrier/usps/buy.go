@@ -3,11 +3,11 @@ package usps
 import (
 	"context"
 	"net/http"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
+	"waybill/internal/uuids"
 )
 
 // Buy implements [carrier.Carrier]. The request is sent at most once.
@@ -45,4 +45,4 @@ const keyHeader = "X-Idempotency-Key"
 var keySpace = uuid.MustParse("0b8b4c1e-6d0f-5f0a-9a52-3f2f4e6d7c11")
 
 // wireKey is the carrier key as USPS takes it, a UUID: the same on every attempt.
-func wireKey(carrierKey string) string { return uuid.NewSHA1(keySpace, []byte(carrierKey)).String() }
+func wireKey(carrierKey string) string { return uuids.NewV5(keySpace, carrierKey).String() }

@@ -6,18 +6,18 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
-	"waybill/carrier/sim/simbench"
-	"waybill/carrier/sim/simserver"
 	"waybill/carrier/usps"
+	"waybill/simulator"
 	"waybill/test/adapterinput"
+	"waybill/test/simbench"
 )
 
 // classes returns the capabilities that match each simulator mode.
-func classes() map[simserver.Mode]carrier.Capabilities {
-	return map[simserver.Mode]carrier.Capabilities{
-		simserver.Keyed:  {Key: &carrier.Key{Window: 24 * time.Hour, Margin: time.Hour}},
-		simserver.Lookup: {Lookup: &carrier.Lookup{}},
-		simserver.Blind:  {},
+func classes() map[simulator.Mode]carrier.Capabilities {
+	return map[simulator.Mode]carrier.Capabilities{
+		simulator.Keyed:  {Key: &carrier.Key{Window: 24 * time.Hour, Margin: time.Hour}},
+		simulator.Lookup: {Lookup: &carrier.Lookup{}},
+		simulator.Blind:  {},
 	}
 }
 
@@ -36,7 +36,7 @@ func TestConformance(t *testing.T) {
 
 const secret = "usps-secret"
 
-func newBench(t *testing.T, mode simserver.Mode, capabilities carrier.Capabilities) carriertest.Bench {
+func newBench(t *testing.T, mode simulator.Mode, capabilities carrier.Capabilities) carriertest.Bench {
 	t.Helper()
 	b := simbench.New(t, simbench.Config{
 		Mode: mode, Secret: secret, Now: time.Now,

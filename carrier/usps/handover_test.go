@@ -8,14 +8,14 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 )
 
 func TestTracking(t *testing.T) {
 	t.Parallel()
 	carriertest.RunTracking(t, func(t *testing.T) carriertest.Bench {
 		t.Helper()
-		return newBench(t, simserver.Blind, carrier.Capabilities{})
+		return newBench(t, simulator.Blind, carrier.Capabilities{})
 	})
 }
 
@@ -30,7 +30,7 @@ type handover struct {
 
 func newHandover(t *testing.T, labels int) handover {
 	t.Helper()
-	account := newBench(t, simserver.Blind, carrier.Capabilities{}).Carrier
+	account := newBench(t, simulator.Blind, carrier.Capabilities{}).Carrier
 	h := handover{Manifester: account.(carrier.Manifester), t: t}
 	for i := range labels {
 		p := carrier.Purchase{Reference: fmt.Sprint("REF", i), Shipment: shipment()}

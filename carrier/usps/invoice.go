@@ -5,9 +5,9 @@ import (
 	"io"
 	"strings"
 
-	"waybill/internal/contract/trackingno"
-	"waybill/reconcile/invoice"
-	"waybill/reconcile/sheet"
+	"waybill/carrier/invoice"
+	"waybill/carrier/sheet"
+	"waybill/carrier/trackingno"
 )
 
 // invoiceCarrier is how labels and invoice lines name the Postal Service.

@@ -6,9 +6,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"waybill/carrier/invoice"
+	"waybill/carrier/invoice/invoicetest"
 	"waybill/carrier/usps"
-	"waybill/reconcile/invoice"
-	"waybill/reconcile/invoice/invoicetest"
 	"waybill/test/testfile"
 )
 

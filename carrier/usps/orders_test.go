@@ -8,15 +8,15 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/adapterinput"
 	"waybill/test/testsim"
 )
 
-func simulated(t *testing.T, change func(*Config)) (*Adapter, *simserver.Server) {
+func simulated(t *testing.T, change func(*Config)) (*Adapter, *simulator.Server) {
 	t.Helper()
 	cfg := goodConfig()
-	sim, url := testsim.Start(t, simserver.Config{Now: cfg.Now})
+	sim, url := testsim.Start(t, simulator.Config{Now: cfg.Now})
 	cfg.BaseURL = url + "/usps"
 	lookup(&cfg)
 	change(&cfg)

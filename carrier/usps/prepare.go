@@ -7,7 +7,7 @@ import (
 	"waybill/carrier"
 	"waybill/carrier/internal/calendar"
 	"waybill/carrier/internal/carrierhttp"
-	"waybill/internal/platform/timezone"
+	"waybill/internal/timezone"
 )
 
 // Prepare implements [carrier.Preparer]. It gets a free payment authorisation, and returns the mailing date as the remote

@@ -6,8 +6,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/carrier/sim/simserver"
 	"waybill/carrier/usps"
+	"waybill/simulator"
 )
 
 // TestReprints: three at most, and none of a cancelled label.
@@ -48,7 +48,7 @@ func TestReprints(t *testing.T) {
 // TestAnotherBodyUnderTheKey buys nothing, whatever it is answered with.
 func TestAnotherBodyUnderTheKey(t *testing.T) {
 	t.Parallel()
-	b := newBench(t, simserver.Keyed, classes()[simserver.Keyed])
+	b := newBench(t, simulator.Keyed, classes()[simulator.Keyed])
 	adapter := b.Carrier.(*usps.Adapter)
 	p := carrier.Purchase{CarrierKey: "carrier:c:1", Reference: "STORY1", Shipment: shipment()}
 	p.RemoteID = adapter.Prepare(t.Context(), p).RemoteID

@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"waybill/carrier/carriertest"
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 )
 
 func TestUSPSSellsWhatPassesCheck(t *testing.T) {
@@ -15,5 +15,5 @@ func TestUSPSSellsWhatPassesCheck(t *testing.T) {
 		SideMM:   1500,
 		Lines:    []int{28, 48, 50},
 	}
-	carriertest.Takes(t, newBench(t, simserver.Keyed, classes()[simserver.Keyed]), edges.Draw, nil)
+	carriertest.Takes(t, newBench(t, simulator.Keyed, classes()[simulator.Keyed]), edges.Draw, nil)
 }

@@ -2,8 +2,8 @@
 package main
 
 import (
-	"waybill/internal/cli/api"
-	"waybill/internal/platform/command"
+	"waybill/app/cli/api"
+	"waybill/internal/command"
 )
 
 func main() { command.Main(api.Run) }

@@ -2,8 +2,8 @@
 package main
 
 import (
-	"waybill/internal/cli/carriersim"
-	"waybill/internal/platform/command"
+	"waybill/app/cli/carriersim"
+	"waybill/internal/command"
 )
 
 func main() { command.Main(carriersim.Run) }

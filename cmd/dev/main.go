@@ -1,6 +1,6 @@
 // Command dev runs the demo, a local stack or a private Postgres server.
 package main
 
-import "waybill/internal/cli/dev"
+import "waybill/app/cli/dev"
 
 func main() { dev.Main() }

@@ -2,8 +2,8 @@
 package main
 
 import (
-	"waybill/internal/cli/reconcile"
-	"waybill/internal/platform/command"
+	"waybill/app/cli/reconcile"
+	"waybill/internal/command"
 )
 
 func main() { command.Main(reconcile.Run) }

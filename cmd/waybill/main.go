@@ -1,6 +1,6 @@
 // Command waybill combines all of Waybill's programs in one binary.
 package main
 
-import "waybill/internal/cli/root"
+import "waybill/app/cli/root"
 
 func main() { root.Main() }

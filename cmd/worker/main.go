@@ -2,8 +2,8 @@
 package main
 
 import (
-	"waybill/internal/cli/worker"
-	"waybill/internal/platform/command"
+	"waybill/app/cli/worker"
+	"waybill/internal/command"
 )
 
 func main() { command.Main(worker.Run) }

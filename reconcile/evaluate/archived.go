@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"waybill/internal/operations/archive"
+	"waybill/storage/archive"
 )
 
 // Archived labels are in the view all_labels. Archived lines are loaded before any query that could select them, so an

@@ -7,10 +7,10 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/finance/caveat"
+	"waybill/carrier/invoice"
 	"waybill/reconcile"
+	"waybill/reconcile/books/caveat"
 	"waybill/reconcile/internal/record"
-	"waybill/reconcile/invoice"
 )
 
 // Cost names what one invoice charges to one shop for one kind of line. Shop is empty for lines

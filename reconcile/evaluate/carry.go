@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"strings"
 
-	"waybill/internal/finance/ledger"
+	"waybill/carrier/invoice"
 	"waybill/reconcile"
-	"waybill/reconcile/invoice"
+	"waybill/reconcile/books/ledger"
 )
 
 // An incremental evaluation stores the amounts of the books with its other results. A close can therefore resume from the

@@ -10,10 +10,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/finance/ledger"
-	"waybill/internal/finance/ranges"
+	"waybill/carrier/invoice"
 	"waybill/reconcile"
-	"waybill/reconcile/invoice"
+	"waybill/reconcile/books/ledger"
+	"waybill/reconcile/books/ranges"
 	"waybill/test/testdb"
 )
 

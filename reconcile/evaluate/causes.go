@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
+	"waybill/carrier/invoice"
 	"waybill/reconcile"
 	"waybill/reconcile/internal/record"
-	"waybill/reconcile/invoice"
 )
 
 // These prefixes precede a cause in the outcomes that add up [reconcile.Difference].

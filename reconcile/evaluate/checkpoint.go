@@ -7,8 +7,8 @@ import (
 	"slices"
 	"time"
 
+	"waybill/carrier/invoice"
 	"waybill/reconcile"
-	"waybill/reconcile/invoice"
 )
 
 // checkpoint lets the next evaluation skip what has not changed.

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"strings"
 
-	"waybill/internal/finance/caveat"
-	"waybill/internal/finance/moot"
 	"waybill/reconcile"
+	"waybill/reconcile/books/caveat"
+	"waybill/reconcile/books/moot"
 )
 
 // refundsPrefix precedes an invoice's id in the outcome that sums what another invoice's credits settle of it.

@@ -8,9 +8,9 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"waybill/carrier/invoice"
 	"waybill/reconcile"
 	"waybill/reconcile/internal/record"
-	"waybill/reconcile/invoice"
 )
 
 // isDecided is true of a finding that has a person's decision, or had one when it cleared or grew.

@@ -9,9 +9,9 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/platform/columns"
+	"waybill/carrier/invoice"
+	"waybill/internal/columns"
 	"waybill/reconcile"
-	"waybill/reconcile/invoice"
 )
 
 // listDoubts fixes which intents await manual review, and which ones an invoice has settled since the checkpoint.

@@ -10,16 +10,16 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/finance/caveat"
-	"waybill/internal/finance/ranges"
-	"waybill/internal/operations/archive"
-	"waybill/internal/platform/dbconn"
-	"waybill/outbox"
+	"waybill/carrier/invoice"
+	"waybill/internal/dbconn"
+	"waybill/outbox/settle"
 	"waybill/reconcile"
+	"waybill/reconcile/books/caveat"
+	"waybill/reconcile/books/ranges"
 	"waybill/reconcile/internal/record"
-	"waybill/reconcile/invoice"
 	"waybill/reconcile/report"
 	"waybill/reconcile/store"
+	"waybill/storage/archive"
 )
 
 // Request describes one evaluation.
@@ -40,7 +40,7 @@ type Request struct {
 	// The labels that wait for their invoice are reported as totals.
 	Incremental bool
 	// Settle, if set, is called for each in-doubt intent that an invoice proves was bought.
-	Settle func(context.Context, outbox.Settlement) error
+	Settle func(context.Context, settle.Settlement) error
 	// Progress is optional.
 	Progress *report.Progress
 	// OnBalance, if set, is called with the balance of each shipment that was not simply billed at its price.

@@ -7,10 +7,10 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/platform/columns"
+	"waybill/carrier/invoice"
+	"waybill/internal/columns"
 	"waybill/reconcile"
 	"waybill/reconcile/internal/record"
-	"waybill/reconcile/invoice"
 )
 
 // resolve decides which copies of each invoice count.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/platform/columns"
+	"waybill/internal/columns"
 	"waybill/reconcile"
 )
 

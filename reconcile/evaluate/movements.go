@@ -3,9 +3,9 @@ package evaluate
 import (
 	"regexp"
 
+	"waybill/carrier/invoice"
 	"waybill/reconcile"
 	"waybill/reconcile/internal/record"
-	"waybill/reconcile/invoice"
 )
 
 // Outcomes that sum the money that came into an account.

@@ -7,15 +7,15 @@ import (
 	"slices"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/carrier/invoice"
 	"waybill/reconcile"
-	"waybill/reconcile/invoice"
 	"waybill/test/testdb"
 )
 
@@ -129,7 +129,7 @@ var printed = time.Date(2015, 3, 15, 0, 0, 0, 0, time.UTC)
 
 func (e *edges) label(number string, cents int64) (intent, row []any) {
 	e.labels++
-	n, intentID, labelID := e.labels, uuid.NewString(), fmt.Sprintf("0195a000-0000-7000-8000-%012d", e.labels)
+	n, intentID, labelID := e.labels, uuid.New().String(), fmt.Sprintf("0195a000-0000-7000-8000-%012d", e.labels)
 	age := e.some(e.rarely(), 10, -3, -2, -1, 0, 198, 199, 200, 201, 400)
 	at := printed.AddDate(0, 0, -int(age)).Add(time.Duration(e.some(e.rarely(), 10, 0, 23)) * time.Hour)
 	state, voided := "none", (*time.Time)(nil)

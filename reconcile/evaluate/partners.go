@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
+	"waybill/carrier/invoice"
 	"waybill/reconcile"
-	"waybill/reconcile/invoice"
 	"waybill/reconcile/store"
 )
 

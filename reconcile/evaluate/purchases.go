@@ -1,7 +1,7 @@
 package evaluate
 
 import (
-	"waybill/internal/platform/columns"
+	"waybill/internal/columns"
 	"waybill/reconcile"
 )
 

@@ -11,10 +11,10 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/platform/columns"
+	"waybill/carrier/invoice"
+	"waybill/internal/columns"
 	"waybill/reconcile"
 	"waybill/reconcile/internal/record"
-	"waybill/reconcile/invoice"
 )
 
 // batchRows is how many rows are fetched or written at once.

@@ -12,9 +12,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/finance/ranges"
+	"waybill/carrier/invoice"
 	"waybill/reconcile"
-	"waybill/reconcile/invoice"
+	"waybill/reconcile/books/ranges"
 	"waybill/reconcile/report"
 	"waybill/reconcile/store"
 	"waybill/test/testdb"

@@ -9,12 +9,12 @@ import (
 	"slices"
 	"time"
 
-	"waybill/internal/finance/ledger"
-	"waybill/internal/platform/settingsfile"
-	"waybill/internal/platform/yamlconf"
+	"waybill/carrier/invoice"
+	"waybill/internal/settingsfile"
+	"waybill/internal/yamlconf"
 	"waybill/reconcile"
+	"waybill/reconcile/books/ledger"
 	"waybill/reconcile/ingest"
-	"waybill/reconcile/invoice"
 )
 
 // Rules is one carrier's entry in the rules file.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/finance/moot"
 	"waybill/reconcile"
+	"waybill/reconcile/books/moot"
 	"waybill/reconcile/internal/record"
 )
 

@@ -7,8 +7,8 @@ import (
 	"maps"
 	"slices"
 
-	"waybill/internal/operations/archive"
 	"waybill/reconcile/store"
+	"waybill/storage/archive"
 )
 
 // A key is a tracking number in canonical form. These expressions match the indexes of

@@ -9,10 +9,10 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/finance/ledger"
+	"waybill/carrier/invoice"
 	"waybill/reconcile"
+	"waybill/reconcile/books/ledger"
 	"waybill/reconcile/internal/record"
-	"waybill/reconcile/invoice"
 	"waybill/reconcile/report"
 )
 

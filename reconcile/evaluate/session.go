@@ -27,7 +27,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/platform/dbconn"
+	"waybill/internal/dbconn"
 	"waybill/reconcile/store"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // Settings are a carrier's parameters. They are saved, and shared by all commands and the console.

@@ -5,11 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"waybill/carrier"
-	"waybill/outbox"
+	"waybill/outbox/settle"
 	"waybill/reconcile"
 )
 
@@ -123,7 +122,7 @@ func (s *Session) settle(ctx context.Context, r Request) (map[string]bool, error
 			continue
 		}
 		switch err := r.Settle(ctx, p); {
-		case errors.Is(err, outbox.ErrNotSettleable), errors.Is(err, outbox.ErrLabelKnown), errors.Is(err, outbox.ErrOtherAccount):
+		case errors.Is(err, settle.ErrNotSettleable), errors.Is(err, settle.ErrLabelKnown), errors.Is(err, settle.ErrOtherAccount):
 			// It was settled meanwhile, or needs manual review.
 		case err != nil:
 			return nil, err
@@ -140,7 +139,7 @@ func (e *evaluation) scopeDoubts(ctx context.Context) error {
 	return inOrder(ctx, e.byIndex(e.statements("selecting the lines of doubts", `INSERT INTO candidates `+doubtKeys)), e.expandScope)
 }
 
-func (e *evaluation) proved(ctx context.Context) (proved []outbox.Settlement, err error) {
+func (e *evaluation) proved(ctx context.Context) (proved []settle.Settlement, err error) {
 	var waiting bool
 	err = e.tx.QueryRow(ctx, `SELECT EXISTS (SELECT FROM label_intents WHERE carrier = $1 AND settled_by = 'person')`, e.Carrier).Scan(&waiting)
 	if err != nil || !waiting || !e.saves {
@@ -160,8 +159,8 @@ func (e *evaluation) proved(ctx context.Context) (proved []outbox.Settlement, er
 			return
 		}
 		label.ID = label.TrackingNo // Invoices do not print the carrier's label id.
-		proved = append(proved, outbox.Settlement{
-			IntentID: uuid.MustParse(id), Verdict: outbox.VerdictBought, Account: called, Label: new(label), Actor: Actor,
+		proved = append(proved, settle.Settlement{
+			IntentID: uuid.MustParse(id), Verdict: settle.Bought, Account: called, Label: new(label), Actor: Actor,
 			Why: fmt.Sprintf("invoice %s, line %s bears its reference", number, line),
 		})
 	})

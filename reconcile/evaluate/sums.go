@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
+	"waybill/carrier/invoice"
 	"waybill/reconcile"
-	"waybill/reconcile/invoice"
 )
 
 // sumsQuery adds up the tax on each whole invoice, and its account fees. See [reconcile.InvoiceSums].

@@ -7,9 +7,9 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"waybill/carrier/invoice"
 	"waybill/reconcile"
 	"waybill/reconcile/internal/record"
-	"waybill/reconcile/invoice"
 )
 
 const activeStates = `('new', 'open', 'acknowledged', 'disputed', 'credited')`

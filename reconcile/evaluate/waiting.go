@@ -8,8 +8,8 @@ import (
 	"slices"
 
 	"waybill/carrier"
+	"waybill/carrier/invoice"
 	"waybill/reconcile"
-	"waybill/reconcile/invoice"
 )
 
 // A label that only waits for its invoice has no stored result. The checkpoint has the sums of such labels by day. Whenever

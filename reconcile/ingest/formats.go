@@ -11,14 +11,14 @@ import (
 	"waybill/carrier/dhl"
 	"waybill/carrier/easypost"
 	"waybill/carrier/fedex"
+	"waybill/carrier/invoice"
+	"waybill/carrier/sheet"
 	"waybill/carrier/shipengine"
 	"waybill/carrier/ups"
 	"waybill/carrier/usps"
-	"waybill/internal/platform/settingsfile"
-	"waybill/internal/platform/suggest"
-	"waybill/reconcile/invoice"
+	"waybill/internal/settingsfile"
+	"waybill/internal/suggest"
 	"waybill/reconcile/neutral"
-	"waybill/reconcile/sheet"
 )
 
 const auto = "auto"

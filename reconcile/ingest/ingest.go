@@ -10,9 +10,9 @@ import (
 	"fmt"
 	"io"
 
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
+	"waybill/carrier/sheet"
 	"waybill/reconcile/neutral"
-	"waybill/reconcile/sheet"
 	"waybill/reconcile/workbook"
 )
 

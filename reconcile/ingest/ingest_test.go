@@ -13,9 +13,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
+	"waybill/carrier/sheet"
 	"waybill/reconcile/neutral"
-	"waybill/reconcile/sheet"
 )
 
 const (

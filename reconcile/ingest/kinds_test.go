@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 const ourReference = "WB00000000E1JM400000G0000004"

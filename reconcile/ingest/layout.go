@@ -7,9 +7,9 @@ import (
 	"io"
 	"maps"
 
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
+	"waybill/carrier/sheet"
 	"waybill/reconcile/neutral"
-	"waybill/reconcile/sheet"
 	"waybill/reconcile/workbook"
 )
 

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"waybill/carrier"
+	"waybill/carrier/invoice"
 	"waybill/reconcile"
-	"waybill/reconcile/invoice"
 )
 
 // Preview shows how a file would be read.

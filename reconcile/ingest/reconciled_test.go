@@ -9,7 +9,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/xuri/excelize/v2"
 
-	"waybill/internal/cli/reconcile"
+	"waybill/app/cli/reconcile"
 	"waybill/test/testdb"
 	"waybill/test/testfile"
 )

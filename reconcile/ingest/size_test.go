@@ -15,8 +15,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"waybill/carrier/invoice"
 	"waybill/reconcile/internal/bulk"
-	"waybill/reconcile/invoice"
 )
 
 func nightly(t *testing.T) context.Context { return bulk.Allow(t.Context(), func(int) {}) }

@@ -11,8 +11,8 @@ import (
 	"os"
 	"syscall"
 
+	"waybill/carrier/invoice"
 	"waybill/reconcile/internal/bulk"
-	"waybill/reconcile/invoice"
 )
 
 // budget counts the bytes written to temporary files, up to [MaxBytes] unless it is unlimited.

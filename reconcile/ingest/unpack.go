@@ -14,8 +14,8 @@ import (
 	"strings"
 
 	"waybill/carrier"
+	"waybill/carrier/invoice"
 	"waybill/reconcile/internal/bulk"
-	"waybill/reconcile/invoice"
 )
 
 // Limits of one input, including everything inside it.

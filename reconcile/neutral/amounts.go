@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"waybill/reconcile/invoice"
-	"waybill/reconcile/sheet"
+	"waybill/carrier/invoice"
+	"waybill/carrier/sheet"
 )
 
 // furtherAmount is a column of [Map.Amounts].

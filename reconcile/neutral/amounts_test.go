@@ -6,9 +6,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/reconcile/invoice/invoicetest"
+	"waybill/carrier/invoice/invoicetest"
+	"waybill/carrier/sheet"
 	"waybill/reconcile/neutral"
-	"waybill/reconcile/sheet"
 )
 
 const withAmounts = `

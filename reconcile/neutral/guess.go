@@ -7,8 +7,8 @@ import (
 	"unicode"
 
 	"waybill/carrier"
-	"waybill/reconcile/invoice"
-	"waybill/reconcile/sheet"
+	"waybill/carrier/invoice"
+	"waybill/carrier/sheet"
 )
 
 // usualHeadings lists the headings that each of our columns usually has, in letters only and with the best first.

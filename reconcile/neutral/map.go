@@ -8,10 +8,10 @@ import (
 	"slices"
 	"strings"
 
-	"waybill/internal/platform/settingsfile"
-	"waybill/internal/platform/yamlconf"
-	"waybill/reconcile/invoice"
-	"waybill/reconcile/sheet"
+	"waybill/carrier/invoice"
+	"waybill/carrier/sheet"
+	"waybill/internal/settingsfile"
+	"waybill/internal/yamlconf"
 )
 
 // Map describes how to read a file with other columns as the neutral format.

@@ -8,8 +8,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/reconcile/invoice"
-	"waybill/reconcile/invoice/invoicetest"
+	"waybill/carrier/invoice"
+	"waybill/carrier/invoice/invoicetest"
 	"waybill/reconcile/neutral"
 )
 

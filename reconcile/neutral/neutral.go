@@ -10,8 +10,8 @@ import (
 	"cmp"
 	"io"
 
-	"waybill/reconcile/invoice"
-	"waybill/reconcile/sheet"
+	"waybill/carrier/invoice"
+	"waybill/carrier/sheet"
 )
 
 // Name is what --format calls this dialect.

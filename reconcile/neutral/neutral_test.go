@@ -11,9 +11,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
+	"waybill/carrier/sheet"
 	"waybill/reconcile/neutral"
-	"waybill/reconcile/sheet"
 )
 
 const header = "invoice_no,invoice_date,carrier,account,currency,line_no,kind,tracking_no,reference,ship_date,description,amount,invoice_total\n"

@@ -3,8 +3,8 @@ package neutral
 import (
 	"strings"
 
-	"waybill/reconcile/invoice"
-	"waybill/reconcile/sheet"
+	"waybill/carrier/invoice"
+	"waybill/carrier/sheet"
 )
 
 // columns are where a file keeps what we read.

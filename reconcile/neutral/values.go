@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"waybill/reconcile/sheet"
+	"waybill/carrier/sheet"
 )
 
 var signs = map[string]func(int64) int64{

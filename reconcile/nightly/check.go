@@ -12,8 +12,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"waybill/internal/platform/settingsfile"
-	"waybill/internal/platform/suggest"
+	"waybill/internal/settingsfile"
+	"waybill/internal/suggest"
 	"waybill/reconcile"
 	"waybill/reconcile/ingest"
 	"waybill/reconcile/neutral"

@@ -12,12 +12,12 @@ import (
 	"strings"
 
 	"waybill/carrier"
-	"waybill/internal/platform/dbconn"
+	"waybill/carrier/invoice"
+	"waybill/internal/dbconn"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/ingest"
 	"waybill/reconcile/internal/source"
 	"waybill/reconcile/internal/unfinished"
-	"waybill/reconcile/invoice"
 	"waybill/reconcile/report"
 	"waybill/reconcile/store"
 )

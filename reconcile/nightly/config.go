@@ -7,14 +7,14 @@ import (
 	"path/filepath"
 	"time"
 
-	"waybill/internal/platform/settingsfile"
-	"waybill/internal/platform/yamlconf"
+	"waybill/carrier/invoice"
+	"waybill/carrier/sheet"
+	"waybill/internal/settingsfile"
+	"waybill/internal/yamlconf"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/ingest"
 	"waybill/reconcile/internal/notify"
 	"waybill/reconcile/internal/source"
-	"waybill/reconcile/invoice"
-	"waybill/reconcile/sheet"
 )
 
 // Config is a loaded configuration file.

@@ -8,7 +8,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"waybill/internal/operations/lineage"
+	"waybill/storage/lineage"
 )
 
 // unconfirmedDir is the folder, inside the configured one, for the reports of a database that may be a copy.

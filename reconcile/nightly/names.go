@@ -3,8 +3,8 @@ package nightly
 import (
 	"slices"
 
-	"waybill/internal/operations/accountid"
 	"waybill/reconcile/evaluate"
+	"waybill/storage/accountid"
 )
 
 // byID returns a copy of the configuration whose rules, sources and skipped carriers refer to accounts by id.

@@ -12,14 +12,14 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/operations/audit"
-	"waybill/internal/platform/dbconn"
-	"waybill/outbox"
+	"waybill/carrier/invoice"
+	"waybill/internal/dbconn"
+	"waybill/outbox/settle"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/ingest"
-	"waybill/reconcile/invoice"
 	"waybill/reconcile/report"
 	"waybill/reconcile/store"
+	"waybill/storage/audit"
 )
 
 // auditActor is the audit log's name for a nightly run.
@@ -35,7 +35,7 @@ type Night struct {
 	Full   bool
 	Getenv func(string) string
 	// Settle settles in-doubt intents, if the configuration allows it.
-	Settle func(context.Context, outbox.Settlement) error
+	Settle func(context.Context, settle.Settlement) error
 	// Progress is optional.
 	Progress *report.Progress
 }

@@ -6,8 +6,8 @@ import (
 	"maps"
 	"slices"
 
+	"waybill/carrier/invoice"
 	"waybill/reconcile"
-	"waybill/reconcile/invoice"
 )
 
 // AccrualsName is the file with the cost of labels that were bought but not yet billed.

@@ -4,8 +4,8 @@ import (
 	"strconv"
 
 	"waybill/carrier"
-	"waybill/internal/platform/spreadsheet"
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
+	"waybill/internal/spreadsheet"
 )
 
 // cell is a value on its way into a table. A CSV has it as text; a workbook keeps its type, so that

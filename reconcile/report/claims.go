@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"waybill/carrier/invoice"
 	"waybill/reconcile"
-	"waybill/reconcile/invoice"
 )
 
 // claimHeader is the columns of a dispute file.

@@ -5,8 +5,8 @@ import (
 	"io"
 	"time"
 
+	"waybill/carrier/invoice"
 	"waybill/reconcile"
-	"waybill/reconcile/invoice"
 )
 
 // Export streams findings as CSV, outside a report. Text is guarded against spreadsheet formulas.

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"github.com/mattn/go-isatty"
 	"github.com/schollz/progressbar/v3"
+	"golang.org/x/term"
 )
 
 // Progress shows a progress bar on a terminal. Elsewhere, it shows nothing without [Progress.Log]. The zero value is usable.
@@ -40,7 +40,7 @@ func (s *progressStep) String() string {
 
 // NewProgress returns a Progress that writes to w. It shows nothing unless w is a terminal.
 func NewProgress(w io.Writer) *Progress {
-	if f, ok := w.(*os.File); ok && isatty.IsTerminal(f.Fd()) {
+	if f, ok := w.(*os.File); ok && term.IsTerminal(int(f.Fd())) {
 		return &Progress{terminal: w}
 	}
 	return new(Progress)

@@ -5,8 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/finance/moot"
 	"waybill/reconcile"
+	"waybill/reconcile/books/moot"
 	"waybill/reconcile/report"
 	"waybill/test/testdb"
 )

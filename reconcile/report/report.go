@@ -18,10 +18,10 @@ import (
 	"strings"
 	"time"
 
-	"waybill/internal/finance/caveat"
+	"waybill/carrier/invoice"
 	"waybill/reconcile"
+	"waybill/reconcile/books/caveat"
 	"waybill/reconcile/internal/payment"
-	"waybill/reconcile/invoice"
 )
 
 // Parameters are the settings of a run. The report includes them, so that it can be reproduced.

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"waybill/carrier"
-	"waybill/internal/finance/caveat"
 	"waybill/reconcile"
+	"waybill/reconcile/books/caveat"
 )
 
 // summarise adds up what was found.

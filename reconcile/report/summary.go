@@ -5,9 +5,9 @@ import (
 	"encoding/json/v2"
 	"io"
 
-	"waybill/internal/finance/caveat"
+	"waybill/carrier/invoice"
 	"waybill/reconcile"
-	"waybill/reconcile/invoice"
+	"waybill/reconcile/books/caveat"
 )
 
 // SummaryName is the JSON file with the run's parameters, totals and list of files. It is published last.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
+	"waybill/carrier/invoice"
 	"waybill/reconcile"
-	"waybill/reconcile/invoice"
 )
 
 // longDate is a day as a letter has it.

@@ -9,9 +9,9 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
-	"waybill/internal/operations/audit"
 	"waybill/reconcile"
 	"waybill/reconcile/internal/record"
+	"waybill/storage/audit"
 )
 
 // Share is an amount for one finding, in minor units and including tax.

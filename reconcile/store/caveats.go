@@ -6,8 +6,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/finance/caveat"
 	"waybill/reconcile"
+	"waybill/reconcile/books/caveat"
 )
 
 // CaveatFacts returns what the warnings about a carrier's amounts to pay depend on. An empty name selects all carriers.

@@ -10,8 +10,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"waybill/carrier/invoice"
 	"waybill/reconcile"
-	"waybill/reconcile/invoice"
 )
 
 // batchBytes is the size of the lines that one transaction stores, which is about 5,000 lines.

@@ -10,9 +10,9 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
-	"waybill/internal/operations/audit"
 	"waybill/reconcile"
 	"waybill/reconcile/internal/record"
+	"waybill/storage/audit"
 )
 
 // Action is what a person decides about a finding.

@@ -9,8 +9,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/operations/audit"
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
+	"waybill/storage/audit"
 )
 
 // StoredFile is an imported file, with all carriers that it has lines for.

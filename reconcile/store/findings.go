@@ -12,10 +12,10 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"waybill/internal/platform/bykey"
+	"waybill/carrier/invoice"
+	"waybill/internal/bykey"
 	"waybill/reconcile"
 	"waybill/reconcile/internal/record"
-	"waybill/reconcile/invoice"
 	"waybill/reconcile/report"
 )
 

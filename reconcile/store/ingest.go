@@ -12,10 +12,10 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 
 	"waybill/carrier"
-	"waybill/internal/operations/audit"
+	"waybill/carrier/invoice"
 	"waybill/reconcile/ingest"
 	"waybill/reconcile/internal/record"
-	"waybill/reconcile/invoice"
+	"waybill/storage/audit"
 )
 
 // File is the outcome of ingesting one file.

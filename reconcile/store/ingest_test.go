@@ -13,8 +13,8 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/operations/grants"
-	"waybill/internal/platform/dbconn"
+	"waybill/internal/dbconn"
+	"waybill/migrations/grants"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/internal/bulk"
 	"waybill/reconcile/internal/unfinished"

@@ -8,10 +8,10 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/platform/serial"
+	"waybill/carrier/invoice"
+	"waybill/internal/serial"
 	"waybill/reconcile"
 	"waybill/reconcile/internal/record"
-	"waybill/reconcile/invoice"
 )
 
 // Invoice is an invoice, or one day of a feed, as last evaluated. Amounts are in minor units, and

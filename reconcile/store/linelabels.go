@@ -10,9 +10,9 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
-	"waybill/internal/operations/archive"
+	"waybill/carrier/invoice"
 	"waybill/reconcile"
-	"waybill/reconcile/invoice"
+	"waybill/storage/archive"
 )
 
 // candidatesQuery describes a line s as a [reconcile.Group] in JSON: its numbers, and the labels that have one of them. As in

@@ -8,10 +8,10 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/operations/archive"
+	"waybill/carrier/invoice"
 	"waybill/reconcile"
 	"waybill/reconcile/internal/record"
-	"waybill/reconcile/invoice"
+	"waybill/storage/archive"
 )
 
 // InvoiceContent describes what an invoice consists of.

@@ -9,7 +9,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"waybill/carrier"
-	"waybill/internal/platform/connlimit"
+	"waybill/internal/connlimit"
 )
 
 var (

@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"waybill/internal/operations/accountid"
 	"waybill/reconcile/ingest"
+	"waybill/storage/accountid"
 )
 
 // Names returns the current and former names of the carrier accounts. Invoices, labels and findings are

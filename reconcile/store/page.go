@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"slices"
 
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // Paging selects a page of a list.

@@ -9,11 +9,11 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgtype"
 
-	"waybill/internal/operations/audit"
+	"waybill/carrier/invoice"
 	"waybill/reconcile"
 	"waybill/reconcile/ingest"
 	"waybill/reconcile/internal/record"
-	"waybill/reconcile/invoice"
+	"waybill/storage/audit"
 )
 
 // readsAlike is true of a stored reading "f" of reader version 3 or 4 that version 5, with the options $3, would only repeat. A reading

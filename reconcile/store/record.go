@@ -8,9 +8,9 @@ import (
 	"strings"
 	"unicode/utf8"
 
+	"waybill/carrier/invoice"
 	"waybill/reconcile"
 	"waybill/reconcile/internal/record"
-	"waybill/reconcile/invoice"
 )
 
 // NewCredit is a person's request to record a credit that has no invoice line, such as one that only lowers an

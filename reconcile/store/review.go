@@ -10,9 +10,9 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/operations/audit"
 	"waybill/reconcile"
 	"waybill/reconcile/report"
+	"waybill/storage/audit"
 )
 
 // Review is the findings that match a filter, by group. It leaves out informational findings, which need no decision.

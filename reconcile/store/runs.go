@@ -13,8 +13,8 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
+	"waybill/carrier/invoice"
 	"waybill/reconcile/internal/record"
-	"waybill/reconcile/invoice"
 )
 
 // Run is one reconciliation of one carrier.

@@ -8,9 +8,9 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"waybill/carrier/invoice"
 	"waybill/reconcile"
 	"waybill/reconcile/internal/record"
-	"waybill/reconcile/invoice"
 )
 
 // FixEarlierPayments is [Store.FixPayments] for all of a carrier's payments, if a release without allocations has evaluated it last.

@@ -10,11 +10,11 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"waybill/carrier/invoice"
 	"waybill/reconcile"
 	"waybill/reconcile/ingest"
 	"waybill/reconcile/internal/record"
 	"waybill/reconcile/internal/unfinished"
-	"waybill/reconcile/invoice"
 )
 
 // writer stores one reading of one file. Each batch of lines has its own transaction, and the last one also

@@ -10,7 +10,7 @@ import (
 
 	"github.com/xuri/excelize/v2"
 
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // OrText returns the only non-empty sheet of a workbook as CSV, and any other file unchanged. The

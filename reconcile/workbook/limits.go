@@ -7,8 +7,8 @@ import (
 	"io"
 	"strings"
 
-	"waybill/internal/platform/spreadsheet"
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
+	"waybill/internal/spreadsheet"
 )
 
 // Limits are checked before the spreadsheet library sees a file, because it allocates whatever a

@@ -14,7 +14,7 @@ import (
 
 	"github.com/xuri/excelize/v2"
 
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
 )
 
 // sheet is a sheet's rows as CSV. It reads each row twice: as the workbook holds it, and as it shows it, because

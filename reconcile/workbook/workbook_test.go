@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/xuri/excelize/v2"
 
-	"waybill/internal/platform/spreadsheet"
-	"waybill/reconcile/invoice"
+	"waybill/carrier/invoice"
+	"waybill/internal/spreadsheet"
 	"waybill/reconcile/workbook"
 )
 

@@ -21,7 +21,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/catalog"
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 )
 
 // Kinds lists the accounts, each named after its kind.
@@ -68,7 +68,7 @@ type Exchange struct {
 type Set struct {
 	*catalog.Catalog
 
-	Sim *simserver.Server
+	Sim *simulator.Server
 
 	// Path is that of carriers.yaml.
 	Path string
@@ -84,7 +84,7 @@ type Set struct {
 func Start(t *testing.T, edits ...string) *Set {
 	t.Helper()
 	dir := t.TempDir()
-	sim, err := simserver.Open(simserver.Config{LedgerPath: filepath.Join(dir, "ledger"), Secret: Secret, Now: time.Now}) //nolint:forbidigo // Adapters use the real calendar.
+	sim, err := simulator.Open(simulator.Config{LedgerPath: filepath.Join(dir, "ledger"), Secret: Secret, Now: time.Now}) //nolint:forbidigo // Adapters use the real calendar.
 	require.NoError(t, err)
 	s := &Set{Sim: sim, Path: filepath.Join(dir, "carriers.yaml"), canned: map[string]Exchange{}}
 	server := httptest.NewServer(http.HandlerFunc(s.serve))

@@ -17,8 +17,8 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/cli/reconcile"
-	"waybill/internal/finance/ranges"
+	"waybill/app/cli/reconcile"
+	"waybill/reconcile/books/ranges"
 	"waybill/test/testdb"
 	"waybill/test/testfile"
 )

@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/testfile"
 )
 
@@ -21,7 +21,7 @@ func testRiskedCalls(t *testing.T, released string) {
 	risky := upsKind
 	risky.entry += ", ship_anyway: {daily_limit_cents: 20000, after: 10s}"
 	sim, h, o := startSimulator(t, risky), newHistory(), risky.order(1)
-	sim.failNext(t, simserver.ResetAfterCharge)
+	sim.failNext(t, simulator.ResetAfterCharge)
 	s := newStack(t, released, sim.carriersFile)
 	s.restart(released)
 	h.replays[o] = s.finish(o, http.StatusCreated)
@@ -37,7 +37,7 @@ func testRiskedCalls(t *testing.T, released string) {
 
 	s.switchTo(current)
 	require.Equal(t, before, risks())
-	require.NoError(t, sim.SetFaults(simserver.Faults{Mode: simserver.Lookup})) // Searches find labels from now on.
+	require.NoError(t, sim.SetFaults(simulator.Faults{Mode: simulator.Lookup})) // Searches find labels from now on.
 	s.restart(current)
 	s.awaitTrue(`EXISTS (SELECT FROM risked_calls JOIN labels USING (tracking_no) WHERE void_state = 'voided')`)
 	require.Regexp(t, `ups +1 +`+cents[0]+` +0 +1 +1 `, risks(), "one label was found and voided")
@@ -48,7 +48,7 @@ func testRiskedCalls(t *testing.T, released string) {
 // testConnectorDeclaration upgrades while a connector does not serve its declaration. This build must then validate
 // and accept orders with the declaration that the release stored.
 func testConnectorDeclaration(t *testing.T, released string) {
-	sim := startSimulator(t, kind{"http", "", "ground", simserver.Keyed, "account: SIM-1"})
+	sim := startSimulator(t, kind{"http", "", "ground", simulator.Keyed, "account: SIM-1"})
 	var withheld atomic.Bool
 	connector := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if withheld.Load() && r.URL.Path == "/declaration" {

@@ -10,8 +10,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
-	"waybill/internal/operations/archive/archivetest"
+	"waybill/simulator"
+	"waybill/storage/archive/archivetest"
 )
 
 // archive makes all orders old enough, and archives them with a build. It returns the command's output.
@@ -32,7 +32,7 @@ func testArchive(t *testing.T, released string) {
 	for _, o := range []order{bought, inPieces(2)} {
 		h.replays[o] = s.finish(o, http.StatusCreated)
 	}
-	sim.failNext(t, simserver.Refuse)
+	sim.failNext(t, simulator.Refuse)
 	h.replays[rejected] = s.finish(rejected, http.StatusUnprocessableEntity)
 	require.Equal(t, "Archived 3 orders and 0 invoice lines.\n", s.archive(released, folder))
 	h.read(s, h.replays[bought].location, h.replays[inPieces(2)].location)

@@ -14,7 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tidwall/gjson"
 
-	"waybill/internal/order/ordertest"
+	"waybill/order/ordertest"
 	"waybill/test/testfile"
 )
 

@@ -17,32 +17,32 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/testfile"
 )
 
 // kind is a carrier kind of the release, with its entry in the release's configuration format.
 type kind struct {
 	name, path, service string
-	class               simserver.Mode
+	class               simulator.Mode
 	entry               string
 }
 
 var (
-	simKind = kind{"sim", "", "ground", simserver.Keyed, `account: SIM-1`}
+	simKind = kind{"sim", "", "ground", simulator.Keyed, `account: SIM-1`}
 	kinds   = []kind{
 		simKind,
-		{"easyship", "/easyship/2023-01", "ground", simserver.Keyed, `key_window: 24h, key_margin: 1h, lookup_processing: 1s, account: CUS1, ` +
+		{"easyship", "/easyship/2023-01", "ground", simulator.Keyed, `key_window: 24h, key_margin: 1h, lookup_processing: 1s, account: CUS1, ` +
 			`options: {services: {ground: c3e97b11-2842-44f1-84d1-afaa6b3f0a7c}, contents: {description: Goods, category: fashion, value: "20.00"}}`},
-		{"easypost", "/easypost/v2", "GroundAdvantage", simserver.Lookup, `lookup_processing: 1s, account: EP-1, ` +
+		{"easypost", "/easypost/v2", "GroundAdvantage", simulator.Lookup, `lookup_processing: 1s, account: EP-1, ` +
 			`options: {carrier: USPS, carrier_account: ca_simulated}`},
-		{"shipengine", "/shipengine/v1", "usps_ground_advantage", simserver.Lookup, `lookup_processing: 1s, account: SE-1, ` +
+		{"shipengine", "/shipengine/v1", "usps_ground_advantage", simulator.Lookup, `lookup_processing: 1s, account: SE-1, ` +
 			`options: {carrier_id: se-123456}`},
-		{"fedex", "/fedex", "FEDEX_GROUND", simserver.Blind, `account: "740561073", options: {client_id: us, pickup_type: USE_SCHEDULED_PICKUP}`},
+		{"fedex", "/fedex", "FEDEX_GROUND", simulator.Blind, `account: "740561073", options: {client_id: us, pickup_type: USE_SCHEDULED_PICKUP}`},
 	}
-	uspsKind = kind{"usps", "/usps", "USPS_GROUND_ADVANTAGE", simserver.Keyed, `key_window: 24h, key_margin: 1h, account: "1000405525", ` +
+	uspsKind = kind{"usps", "/usps", "USPS_GROUND_ADVANTAGE", simulator.Keyed, `key_window: 24h, key_margin: 1h, account: "1000405525", ` +
 		`options: {client_id: us, honours_key: true, crid: "12345678", mid: "123456789", manifest_mid: "987654321"}`}
-	upsKind = kind{"ups", "/ups", "03", simserver.Blind, `account: A12345, options: {client_id: us}`}
+	upsKind = kind{"ups", "/ups", "03", simulator.Blind, `account: A12345, options: {client_id: us}`}
 )
 
 // order uses a weight, dimensions and text that a change in rounding or normalisation would alter.
@@ -56,9 +56,9 @@ func (k kind) order(id int) order {
 // call is a POST that reached the carrier.
 type call struct{ path, key, body string }
 
-// simulator is a simulated carrier that records its calls.
-type simulator struct {
-	*simserver.Server
+// carrierSim is a simulated carrier that records its calls.
+type carrierSim struct {
+	*simulator.Server
 
 	t                 *testing.T
 	url, carriersFile string
@@ -77,12 +77,12 @@ type simulator struct {
 	calls []call
 }
 
-func startSimulator(t *testing.T, k kind) *simulator {
+func startSimulator(t *testing.T, k kind) *carrierSim {
 	t.Helper()
-	sim := &simulator{t: t, hanging: make(chan struct{}, 2)}
+	sim := &carrierSim{t: t, hanging: make(chan struct{}, 2)}
 	var err error
-	sim.Server, err = simserver.Open(simserver.Config{
-		LedgerPath: filepath.Join(t.TempDir(), "ledger.jsonl"), Faults: simserver.Faults{Mode: k.class}, Now: time.Now,
+	sim.Server, err = simulator.Open(simulator.Config{
+		LedgerPath: filepath.Join(t.TempDir(), "ledger.jsonl"), Faults: simulator.Faults{Mode: k.class}, Now: time.Now,
 		Carrier: "sim", Account: "SIM-1", OnHang: func() { sim.hanging <- struct{}{} },
 	})
 	require.NoError(t, err)
@@ -123,9 +123,9 @@ carriers:
 	return sim
 }
 
-func (s *simulator) failNext(t *testing.T, fault simserver.Fault) {
+func (s *carrierSim) failNext(t *testing.T, fault simulator.Fault) {
 	t.Helper()
-	require.NoError(t, s.SetFaults(simserver.Faults{Rules: []simserver.Rule{{Fault: fault, Count: 1}}}))
+	require.NoError(t, s.SetFaults(simulator.Faults{Rules: []simulator.Rule{{Fault: fault, Count: 1}}}))
 }
 
 const invalidAddress = `{"request_id": "aa3d8e8e-462b-4476-9618-72db7f7b7009", "errors": [
@@ -133,17 +133,17 @@ const invalidAddress = `{"request_id": "aa3d8e8e-462b-4476-9618-72db7f7b7009", "
 
 // refuseNext refuses the next purchase in a form that every release recognises. The simulator's own ShipEngine refusal
 // has no specific code, so releases up to e7ae5a9f treat its outcome as unknown.
-func (s *simulator) refuseNext(k kind) {
+func (s *carrierSim) refuseNext(k kind) {
 	s.t.Helper()
 	if k.name == "shipengine" {
 		s.refuseAddress.Store(true)
 		return
 	}
-	s.failNext(s.t, simserver.Refuse)
+	s.failNext(s.t, simulator.Refuse)
 }
 
 // takeCalls returns the calls recorded since it was last called.
-func (s *simulator) takeCalls() []call {
+func (s *carrierSim) takeCalls() []call {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	calls := s.calls
@@ -152,7 +152,7 @@ func (s *simulator) takeCalls() []call {
 }
 
 // charged returns the reference of every charge.
-func (s *simulator) charged() []string {
+func (s *carrierSim) charged() []string {
 	var references []string
 	for _, entry := range s.Entries() {
 		if entry.Kind == "charge" {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/testfile"
 )
 
@@ -60,7 +60,7 @@ func testVoidsWithNothingToRefund(t *testing.T, released string) {
 	sim, h := startSimulator(t, simKind), newHistory()
 	s := newStack(t, released, sim.carriersFile)
 	s.restart(released)
-	require.NoError(t, sim.SetFaults(simserver.Faults{VoidRules: []simserver.Rule{{Fault: simserver.NothingToRefund, Count: 2}}}))
+	require.NoError(t, sim.SetFaults(simulator.Faults{VoidRules: []simulator.Rule{{Fault: simulator.NothingToRefund, Count: 2}}}))
 	buyAndVoid := func(id int) response {
 		label := s.finish(simKind.order(id), http.StatusCreated)
 		s.void(label.location)

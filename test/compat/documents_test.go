@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/seaweed"
 )
 
@@ -43,7 +43,7 @@ func upgradeWithDocuments(t *testing.T, released, location string, env ...string
 	s.start("api", "serve")
 	worker := s.start("worker")
 	buy(exportOrder(1))
-	sent := openCall(s, sim, exportOrder(2), simserver.HangAfterCharge)
+	sent := openCall(s, sim, exportOrder(2), simulator.HangAfterCharge)
 	worker.Kill()
 	require.Contains(t, sent.body, "Cotton jumper")
 

@@ -15,7 +15,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/platform/pgcluster"
+	"waybill/internal/pgcluster"
 	"waybill/test/pgrig"
 	"waybill/test/rig"
 	"waybill/test/seaweed"
@@ -89,7 +89,7 @@ func TestDrillsConnections(t *testing.T) {
 type hosted struct {
 	*stack
 
-	sim *simulator
+	sim *carrierSim
 }
 
 func install(t *testing.T, cluster *pgcluster.Cluster, url string, env ...string) hosted {

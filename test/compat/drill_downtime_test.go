@@ -17,7 +17,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tidwall/gjson"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/testfile"
 )
 
@@ -25,7 +25,7 @@ import (
 type downtime struct {
 	*site
 
-	ups, easypost *simulator
+	ups, easypost *carrierSim
 	filesDown     atomic.Bool
 
 	// The orders whose label is voided, whose response is lost, that are cancelled, and whose document is missing.
@@ -44,7 +44,7 @@ func drillDowntime(days int) func(*testing.T, *site) {
 		d.leaveWork()
 		d.stop()
 		d.moveTimesBack(days)
-		require.NoError(t, d.ups.SetFaults(simserver.Faults{Mode: simserver.Lookup})) // In its blind mode, every search misses.
+		require.NoError(t, d.ups.SetFaults(simulator.Faults{Mode: simulator.Lookup})) // In its blind mode, every search misses.
 		d.filesDown.Store(false)
 		d.restart(current)
 		d.awaitTrue(`NOT EXISTS (
@@ -113,8 +113,8 @@ func (d *downtime) leaveWork() {
 		d.finish(o, http.StatusCreated)
 	}
 	shipped := d.finish(simKind.order(1), http.StatusCreated).field("label_id")
-	require.NoError(d.t, d.ups.SetFaults(simserver.Faults{
-		SearchRefused: true, Rules: []simserver.Rule{{Fault: simserver.ResetAfterCharge, Count: len(d.lost)}},
+	require.NoError(d.t, d.ups.SetFaults(simulator.Faults{
+		SearchRefused: true, Rules: []simulator.Rule{{Fault: simulator.ResetAfterCharge, Count: len(d.lost)}},
 	}))
 	for _, o := range d.lost {
 		d.post(o)
@@ -150,7 +150,7 @@ func (d *downtime) moveTimesBack(days int) {
 }
 
 func (d *downtime) requireVoids(t *testing.T) {
-	voids := slices.DeleteFunc(d.ups.Entries(), func(e simserver.Entry) bool { return e.Kind != simserver.Void })
+	voids := slices.DeleteFunc(d.ups.Entries(), func(e simulator.Entry) bool { return e.Kind != simulator.Void })
 	require.Len(t, voids, len(d.voided), "voids in the carrier's ledger")
 	require.Equal(t, slices.Repeat([]string{"voided"}, len(d.voided)), d.query(`SELECT void_state FROM labels WHERE void_state <> 'none'`))
 	d.requireReceived(t, "label.voided", d.voided)

@@ -26,7 +26,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/platform/pgcluster"
+	"waybill/internal/pgcluster"
 	"waybill/test/pgrig"
 	"waybill/test/rig"
 	"waybill/test/seaweed"
@@ -43,7 +43,7 @@ type watched struct {
 	account               kind
 	cluster               *pgcluster.Cluster
 	apiRoute, workerRoute *pgrig.Endpoint
-	sim                   *simulator
+	sim                   *carrierSim
 	carrier, store        *front
 
 	// later has the further steps of an incident, by the time since its start.

@@ -14,8 +14,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
-	"waybill/internal/platform/pgcluster"
+	"waybill/internal/pgcluster"
+	"waybill/simulator"
 	"waybill/test/pgrig"
 	"waybill/test/seaweed"
 	"waybill/test/testdb"
@@ -46,7 +46,7 @@ type managedConfig struct {
 
 func newManaged(t *testing.T, config managedConfig) *managed {
 	t.Helper()
-	account := kind{"sim", "", "ground", simserver.Lookup, ""}
+	account := kind{"sim", "", "ground", simulator.Lookup, ""}
 	m := &managed{config: config, site: &site{
 		cluster: pgrig.Archiving(t), a: startSimulator(t, account), b: startSimulator(t, account),
 		s3: config.store, prefix: strings.ReplaceAll(t.Name(), "/", "-"),

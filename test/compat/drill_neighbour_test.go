@@ -17,7 +17,7 @@ import (
 	"github.com/riverqueue/river/rivermigrate"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/platform/pgcluster"
+	"waybill/internal/pgcluster"
 	"waybill/test/pgrig"
 	"waybill/test/rig"
 	"waybill/test/testdb"
@@ -47,7 +47,7 @@ type neighbourhood struct {
 
 	cluster     *pgcluster.Cluster
 	databaseURL string
-	sim         *simulator
+	sim         *carrierSim
 }
 
 // install migrates with a build, and starts its API and worker.

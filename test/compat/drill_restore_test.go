@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tidwall/gjson"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/pgrig"
 	"waybill/test/testfile"
 )
@@ -53,11 +53,11 @@ func loseAndRecover(t *testing.T, s *site, backUp func(), restore func(time.Time
 	s.buy(reprint(skipped, 2).with("void_previous", "true"))
 	s.buy(latest)
 	failed, retried := simKind.order(5), reprint(simKind.order(5), 2).with("carrier", `"b"`)
-	s.a.failNext(t, simserver.Refuse)
+	s.a.failNext(t, simulator.Refuse)
 	s.finish(failed, http.StatusUnprocessableEntity)
 	s.buy(retried)
 	failover := simKind.order(6).with("failover", `{"alternatives": [{"carrier": "b", "service": "express"}]}`)
-	s.a.failNext(t, simserver.Refuse)
+	s.a.failNext(t, simulator.Refuse)
 	s.buy(failover)
 	deadline := time.Now().Add(10 * time.Second)
 	lapsed := simKind.order(7).with("buy_by", strconv.Quote(deadline.Format(time.RFC3339)))
@@ -171,21 +171,21 @@ type warehouse struct {
 	*site
 
 	kinds      []kind
-	simulators []*simulator
+	simulators []*carrierSim
 	lastOrder  int
 }
 
 func newWarehouse(t *testing.T) *warehouse {
 	t.Helper()
 	usps := uspsKind
-	usps.class, usps.entry = simserver.Lookup, `lookup_processing: 2m, account: "1000405525", `+
+	usps.class, usps.entry = simulator.Lookup, `lookup_processing: 2m, account: "1000405525", `+
 		`options: {client_id: us, crid: "12345678", mid: "123456789", manifest_mid: "987654321"}`
 	w := &warehouse{site: &site{cluster: pgrig.Archiving(t)}, kinds: []kind{usps, upsKind, kinds[2]}}
 	var config string
 	for _, k := range w.kinds {
 		sim := startSimulator(t, k)
 		// A blind simulator would hide its labels from searches too. The account at UPS stays of class blind.
-		require.NoError(t, sim.SetFaults(simserver.Faults{Mode: simserver.Lookup}))
+		require.NoError(t, sim.SetFaults(simulator.Faults{Mode: simulator.Lookup}))
 		w.simulators = append(w.simulators, sim)
 		header, entry, _ := strings.Cut(testfile.Read(t, sim.carriersFile), "carriers:\n")
 		if config == "" {

@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 )
 
 // drillChangeBucket points the installation at another store, and then empties the first.
@@ -54,13 +54,13 @@ func drillRenameAccount(t *testing.T, s *site) {
 	price := s.query(`SELECT cost_cents::text FROM labels`)[0]
 
 	// The worker dies while the carrier sells the second label.
-	require.NoError(t, s.a.SetFaults(simserver.Faults{LatencyMS: 2000}))
+	require.NoError(t, s.a.SetFaults(simulator.Faults{LatencyMS: 2000}))
 	s.post(lost)
 	s.await("the carrier is called", func() bool {
 		return len(s.query(`SELECT '' FROM label_intents WHERE order_id = 2 AND calls > 0`)) == 1 && len(s.a.Entries()) == 2
 	})
 	s.running[len(s.running)-1].Kill()
-	require.NoError(t, s.a.SetFaults(simserver.Faults{}))
+	require.NoError(t, s.a.SetFaults(simulator.Faults{}))
 	s.operate(0, "api", "accounts", "pause", "a")
 	s.post(waiting)
 

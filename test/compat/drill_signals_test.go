@@ -16,8 +16,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tidwall/gjson"
 
-	"waybill/carrier/sim/simserver"
-	"waybill/internal/platform/daemon"
+	"waybill/internal/daemon"
+	"waybill/simulator"
 	"waybill/test/rig"
 	"waybill/test/seaweed"
 )
@@ -72,7 +72,7 @@ const (
 )
 
 func incidents() []incident {
-	lookup := kind{"sim", "", "ground", simserver.Lookup, `account: SIM-1, lookup_processing: 1m`}
+	lookup := kind{"sim", "", "ground", simulator.Lookup, `account: SIM-1, lookup_processing: 1m`}
 	const short = 3 * time.Minute
 	return []incident{
 		{

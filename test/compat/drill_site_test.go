@@ -15,8 +15,8 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
-	"waybill/internal/platform/pgcluster"
+	"waybill/internal/pgcluster"
+	"waybill/simulator"
 	"waybill/test/pgrig"
 	"waybill/test/seaweed"
 	"waybill/test/testdb"
@@ -29,7 +29,7 @@ type site struct {
 	*stack
 
 	cluster *pgcluster.Cluster
-	a, b    *simulator
+	a, b    *carrierSim
 	s3      *seaweed.Server
 	prefix  string
 	events  *atomic.Int64
@@ -40,7 +40,7 @@ type site struct {
 
 func newSite(t *testing.T, s3 *seaweed.Server, tree string) *site {
 	t.Helper()
-	account := kind{"sim", "", "ground", simserver.Lookup, ""}
+	account := kind{"sim", "", "ground", simulator.Lookup, ""}
 	s := &site{
 		cluster: pgrig.Archiving(t), a: startSimulator(t, account), b: startSimulator(t, account),
 		s3: s3, prefix: strings.ReplaceAll(t.Name(), "/", "-"), events: new(atomic.Int64), sums: map[order][32]byte{},
@@ -119,7 +119,7 @@ func (s *site) requireDocuments(orders ...order) {
 
 // ledger returns every charge and void at both accounts.
 func (s *site) ledger() (entries []string) {
-	for i, sim := range []*simulator{s.a, s.b} {
+	for i, sim := range []*carrierSim{s.a, s.b} {
 		for _, e := range sim.Entries() {
 			entries = append(entries, fmt.Sprint("ab"[i:i+1], " ", e.Kind, " ", e.Reference))
 		}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/pgrig"
 )
 
@@ -52,11 +52,11 @@ func drillAPIFirst(t *testing.T, s *site) {
 
 	// An order that is cancelled during its call ends without a live label.
 	cancelled := simKind.order(3)
-	require.NoError(t, s.a.SetFaults(simserver.Faults{LatencyMS: 2000}))
+	require.NoError(t, s.a.SetFaults(simulator.Faults{LatencyMS: 2000}))
 	intent := s.post(cancelled).field("intent_id")
 	s.awaitTrue(`EXISTS (SELECT FROM label_intents WHERE order_id = 3 AND calls > 0)`)
 	s.send(http.MethodDelete, s.url+"/v1/intents/"+intent, order{})
-	require.NoError(t, s.a.SetFaults(simserver.Faults{}))
+	require.NoError(t, s.a.SetFaults(simulator.Faults{}))
 	s.awaitTrue(`EXISTS (SELECT FROM labels WHERE order_id = 3 AND void_state = 'voided')`)
 
 	// Nothing is bought at a paused account, or after its deadline.
@@ -114,7 +114,7 @@ func drillRollBack(t *testing.T, s *site) {
 		s.post(o)
 	}
 	s.awaitTrue(`(SELECT count(*) FROM dispatch_tickets) = ` + strconv.Itoa(len(parked)))
-	openCall(s.stack, s.b, open, simserver.HangAfterCharge)
+	openCall(s.stack, s.b, open, simulator.HangAfterCharge)
 	s.stop()
 	s.operate(0, "api", "accounts", "resume", "a")
 

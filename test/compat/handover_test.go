@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tidwall/gjson"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 )
 
 // testManifests upgrades with one manifest finished, and another that the carrier has made but not yet confirmed.
@@ -34,7 +34,7 @@ func testManifests(t *testing.T, released string) {
 	manifest := finish(finished)
 	require.Equal(t, "created", manifest.field("state"))
 	h.read(s, gjson.Get(manifest.body, "forms.0.document").Str, s.post(simKind.order(1)).location)
-	require.NoError(t, sim.SetFaults(simserver.Faults{ManifestRules: []simserver.Rule{{Fault: simserver.HangAfterCharge, Count: 1}}}))
+	require.NoError(t, sim.SetFaults(simulator.Faults{ManifestRules: []simulator.Rule{{Fault: simulator.HangAfterCharge, Count: 1}}}))
 	require.Equal(t, http.StatusAccepted, create(open).status)
 	s.await("the carrier has made the form", func() bool { return len(sim.Manifests()) == 2 })
 	worker.Kill()

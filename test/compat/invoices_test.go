@@ -23,7 +23,7 @@ const invoiceHeader = "invoice_no,invoice_date,carrier,account,currency,line_no,
 // testInvoiceVersionsSurvive upgrades a database with an accepted version, an undecided one, an
 // invoice in parts, a feed and an unreadable file.
 func testInvoiceVersionsSurvive(t *testing.T, released string) {
-	const samples = "../../internal/cli/reconcile/testdata"
+	const samples = "../../app/cli/reconcile/testdata"
 	s := newStack(t, released, startSimulator(t, simKind).carriersFile)
 	night := func(status int, name string, args ...string) string {
 		for i, arg := range args {

@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/testfile"
 )
 
@@ -109,7 +109,7 @@ func testConfirmedAddresses(t *testing.T, released string) {
 	}
 	buy(addressOrders(10))
 	open := orderAt(1, "usps", uspsGround).toConfirmedAddress()
-	sent := openCall(s, sim, open, simserver.HangBeforeCharge)
+	sent := openCall(s, sim, open, simulator.HangBeforeCharge)
 	worker.Kill()
 	accept(addressOrders(20))
 

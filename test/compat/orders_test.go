@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tidwall/gjson"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/testfile"
 )
 
@@ -45,7 +45,7 @@ func testTextOrderIDs(t *testing.T, released string) {
 // and one that has not started.
 func testFailoverChoices(t *testing.T, released string) {
 	first, second, h := startSimulator(t, simKind), startSimulator(t, simKind), newHistory()
-	require.NoError(t, first.SetFaults(simserver.Faults{Rules: []simserver.Rule{{Fault: simserver.Refuse, Count: 100}}}))
+	require.NoError(t, first.SetFaults(simulator.Faults{Rules: []simulator.Rule{{Fault: simulator.Refuse, Count: 100}}}))
 	s := newStack(t, released, testfile.Temp(t, "carriers.yaml", testfile.Read(t, first.carriersFile)+fmt.Sprintf(
 		"  - {name: backup, kind: sim, class: keyed, base_url: %q, currency: USD, account: SIM-2}\n", second.url)))
 	withBackup := func(n int) order {
@@ -56,7 +56,7 @@ func testFailoverChoices(t *testing.T, released string) {
 	s.start("api", "serve")
 	worker := s.start("worker")
 	h.replays[bought] = s.finish(bought, http.StatusCreated)
-	sent := openCall(s, second, open, simserver.HangAfterCharge)
+	sent := openCall(s, second, open, simulator.HangAfterCharge)
 	worker.Kill()
 	require.Equal(t, http.StatusAccepted, s.post(pending).status)
 	first.takeCalls()
@@ -83,7 +83,7 @@ func testCancellations(t *testing.T, released string) {
 	open, unsent := simKind.order(1), simKind.order(2)
 	s.start("api", "serve")
 	worker := s.start("worker")
-	openCall(s, sim, open, simserver.HangAfterCharge)
+	openCall(s, sim, open, simulator.HangAfterCharge)
 	worker.Kill()
 	require.Equal(t, http.StatusAccepted, cancel(open))
 	require.Equal(t, http.StatusOK, cancel(unsent))
@@ -94,7 +94,7 @@ func testCancellations(t *testing.T, released string) {
 		require.Equal(t, "cancelled", s.finish(o, http.StatusUnprocessableEntity).field("reason"))
 	}
 	s.await("the label is voided", func() bool {
-		return slices.ContainsFunc(sim.Entries(), func(e simserver.Entry) bool { return e.Kind == "void" })
+		return slices.ContainsFunc(sim.Entries(), func(e simulator.Entry) bool { return e.Kind == "void" })
 	})
 	h.requireUnchanged(s)
 	require.Len(t, sim.charged(), 1)
@@ -196,7 +196,7 @@ func testPieces(t *testing.T, released string) {
 	s.start("api", "serve")
 	worker := s.start("worker")
 	buy(inPieces(1))
-	sent := openCall(s, sim, inPieces(2), simserver.HangAfterCharge)
+	sent := openCall(s, sim, inPieces(2), simulator.HangAfterCharge)
 	worker.Kill()
 	charged := sim.charged()
 

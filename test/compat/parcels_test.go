@@ -47,7 +47,7 @@ func (s *stack) scanState(label response) string {
 }
 
 // scan hands a parcel to the carrier, and waits until tracking shows that.
-func (s *stack) scan(sim *simulator, label response) {
+func (s *stack) scan(sim *carrierSim, label response) {
 	s.t.Helper()
 	require.NoError(s.t, sim.Scan(label.field("tracking_no")))
 	s.await("the scan is known", func() bool {

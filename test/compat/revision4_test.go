@@ -29,7 +29,7 @@ func revision4Orders() []order {
 }
 
 // purchases returns the distinct request bodies that have the recipient's street.
-func purchases(sim *simulator) (bodies []string) {
+func purchases(sim *carrierSim) (bodies []string) {
 	for _, c := range sim.takeCalls() {
 		if strings.Contains(c.body, "12 Elm Street") && !slices.Contains(bodies, c.body) {
 			bodies = append(bodies, c.body)

@@ -12,14 +12,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/testfile"
 )
 
 // allKindsYAML returns a configuration with an account of every kind at the simulator, and a second one at UPS.
-func (s *simulator) allKindsYAML() string {
+func (s *carrierSim) allKindsYAML() string {
 	text := testfile.Read(s.t, s.carriersFile)
-	for _, k := range append([]kind{uspsKind, upsKind, {"ups-2", "/ups", "03", simserver.Blind, `account: B12345, options: {client_id: us}`}}, kinds[1:]...) {
+	for _, k := range append([]kind{uspsKind, upsKind, {"ups-2", "/ups", "03", simulator.Blind, `account: B12345, options: {client_id: us}`}}, kinds[1:]...) {
 		text += fmt.Sprintf("  - {name: %s, kind: %s, class: %s, base_url: %q, currency: USD, secret_env: CARRIER_SECRET, %s}\n",
 			k.name, strings.TrimSuffix(k.name, "-2"), k.class, s.url+k.path, k.entry)
 	}
@@ -52,8 +52,8 @@ func testWorkerLeavesNewShipments(t *testing.T, released string) {
 	// These two have an open call, which the release must neither repeat nor replace.
 	open, expired := simKind.order(1).with("alcohol", `"licensee"`), simKind.order(2).with("alcohol", `"licensee"`)
 	kill := startWorker(current, newFile)
-	openCall(s, sim, open, simserver.HangAfterCharge)
-	openCall(s, sim, expired, simserver.HangAfterCharge)
+	openCall(s, sim, open, simulator.HangAfterCharge)
+	openCall(s, sim, expired, simulator.HangAfterCharge)
 	kill()
 	s.query(`UPDATE label_intents SET first_called_at = now() - interval '1 year' WHERE order_id = 2 RETURNING ''`)
 
@@ -227,7 +227,7 @@ func testRegulatedGoods(t *testing.T, released string) {
 	}
 	buy(declared(10))
 	open := simKind.order(1).with("dangerous_goods", `"limited_quantity"`)
-	sent := openCall(s, sim, open, simserver.HangAfterCharge)
+	sent := openCall(s, sim, open, simulator.HangAfterCharge)
 	worker.Kill()
 	for _, o := range declared(20) {
 		h.read(s, "/v1/intents/"+s.post(o).field("intent_id")+"/order")
@@ -261,7 +261,7 @@ func testGoodsThatAreRefusedToday(t *testing.T, released string) {
 	}
 	// The simulator allows for rounding, so it sells a parcel that is one gram over the limit.
 	open := simKind.order(1).with("dangerous_goods", `"limited_quantity"`).with("weight_g", "30001").with("max_cost_cents", "90000")
-	sent := openCall(s, sim, open, simserver.HangAfterCharge)
+	sent := openCall(s, sim, open, simulator.HangAfterCharge)
 	worker.Kill()
 	for _, o := range ineligible(20) {
 		require.Equal(t, http.StatusAccepted, s.post(o).status)

@@ -19,7 +19,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tidwall/sjson"
 
-	"waybill/internal/platform/daemon"
+	"waybill/internal/daemon"
 	"waybill/test/load"
 	"waybill/test/rig"
 	"waybill/test/testdb"

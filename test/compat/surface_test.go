@@ -16,7 +16,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/catalog"
-	"waybill/internal/platform/daemon"
+	"waybill/internal/daemon"
 	"waybill/test/testfile"
 )
 
@@ -34,7 +34,7 @@ func testHTTPContract(t *testing.T, released string) {
 	const contract = "cmd/api/openapi.json"
 	old := contract
 	if commit(released) == "e7ae5a9f" { // That path is a dangling link in this release.
-		old = "internal/transport/httpapi/openapi.json"
+		old = "app/httpapi/openapi.json"
 	}
 	requireOnlyAllowed(t, released, "oasdiff", `^(\d+ changes: |No (breaking )?changes)`,
 		tool(t, current, os.Getenv("OASDIFF"), "breaking", "--format=singleline", "--color=never", filepath.Join(released, old), contract))

@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 )
 
 func testUpgrade(t *testing.T, released string) {
@@ -48,8 +48,8 @@ func upgradeKind(t *testing.T, released string, k kind) {
 	api, worker := s.start("api", "serve"), s.start("worker")
 	history := storeHistory(s, sim, k)
 	paid, unpaid, pending := k.order(11), k.order(12), k.order(13)
-	paidCall := openCall(s, sim, paid, simserver.HangAfterCharge)
-	unpaidCall := openCall(s, sim, unpaid, simserver.HangBeforeCharge)
+	paidCall := openCall(s, sim, paid, simulator.HangAfterCharge)
+	unpaidCall := openCall(s, sim, unpaid, simulator.HangBeforeCharge)
 	worker.Kill()
 	require.Equal(t, http.StatusAccepted, s.post(pending).status)
 
@@ -61,7 +61,7 @@ func upgradeKind(t *testing.T, released string, k kind) {
 	history.requireUnchanged(s)
 	s.finish(pending, http.StatusCreated)
 
-	if k.class == simserver.Blind {
+	if k.class == simulator.Blind {
 		for _, o := range []order{paid, unpaid, k.order(inDoubtOrder)} {
 			require.Equal(t, "purchase_in_doubt", s.finish(o, http.StatusConflict).field("code"))
 		}
@@ -70,7 +70,7 @@ func upgradeKind(t *testing.T, released string, k kind) {
 		s.finish(unpaid, http.StatusCreated)
 		resent := sim.takeCalls()
 		require.Contains(t, resent, unpaidCall, "the same path, key and bytes")
-		if k.class == simserver.Keyed && k.name != "usps" {
+		if k.class == simulator.Keyed && k.name != "usps" {
 			require.Contains(t, resent, paidCall, "the same path, key and bytes")
 		} else {
 			require.NotContains(t, resent, paidCall, "a lookup finds the label")
@@ -109,7 +109,7 @@ func (h history) read(s *stack, paths ...string) {
 	}
 }
 
-func storeHistory(s *stack, sim *simulator, k kind) history {
+func storeHistory(s *stack, sim *carrierSim, k kind) history {
 	h := newHistory()
 	purchased, voided, rejected, failed := k.order(1), k.order(2), k.order(3), k.order(4)
 	for _, o := range []order{purchased, voided} {
@@ -126,9 +126,9 @@ func storeHistory(s *stack, sim *simulator, k kind) history {
 	}
 	sim.refuseNext(k)
 	h.replays[rejected] = s.finish(rejected, http.StatusUnprocessableEntity)
-	if k.class == simserver.Blind {
+	if k.class == simulator.Blind {
 		for _, o := range []order{failed, k.order(inDoubtOrder)} {
-			sim.failNext(s.t, simserver.ResetBeforeCharge)
+			sim.failNext(s.t, simulator.ResetBeforeCharge)
 			s.finish(o, http.StatusConflict)
 		}
 		intent := s.get(s.url + "/v1/intents?idempotency_key=" + failed.key)
@@ -170,7 +170,7 @@ var addedFields = []*regexp.Regexp{
 }
 
 // openCall places an order and returns its purchase call, which the carrier leaves hanging.
-func openCall(s *stack, sim *simulator, o order, fault simserver.Fault) call {
+func openCall(s *stack, sim *carrierSim, o order, fault simulator.Fault) call {
 	sim.failNext(s.t, fault)
 	require.Equal(s.t, http.StatusAccepted, s.post(o).status)
 	s.await("the call hangs", func() bool { return len(sim.hanging) > 0 })

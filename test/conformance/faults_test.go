@@ -12,27 +12,27 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/accounts"
 )
 
-func buyWith(t *testing.T, set *accounts.Set, kind string, fault simserver.Fault) carrier.Result {
+func buyWith(t *testing.T, set *accounts.Set, kind string, fault simulator.Fault) carrier.Result {
 	t.Helper()
-	require.NoError(t, set.Sim.SetFaults(simserver.Faults{Rules: []simserver.Rule{{Fault: fault, Count: 1}}}))
+	require.NoError(t, set.Sim.SetFaults(simulator.Faults{Rules: []simulator.Rule{{Fault: fault, Count: 1}}}))
 	return set.Buy(t.Context(), kind, plain(kind))
 }
 
 func TestAccountFaultsNeverRejectTheOrder(t *testing.T) {
 	t.Parallel()
 	eachKind(t, func(t *testing.T, set *accounts.Set, kind string) {
-		for fault, want := range map[simserver.Fault]carrier.AccountFault{
-			simserver.OutOfFunds: carrier.OutOfFunds, simserver.AccountRefused: carrier.BadCredentials, simserver.RateLimited: carrier.Throttled,
+		for fault, want := range map[simulator.Fault]carrier.AccountFault{
+			simulator.OutOfFunds: carrier.OutOfFunds, simulator.AccountRefused: carrier.BadCredentials, simulator.RateLimited: carrier.Throttled,
 		} {
 			r := buyWith(t, set, kind, fault)
 			require.Equal(t, carrier.NotBought, r.Outcome, fault)
 			require.Equal(t, want, r.AccountFault)
 			require.False(t, r.AboutOrder)
-			validation := fault == simserver.AccountRefused && slices.Contains([]string{"usps", "ups", "fedex", "shipengine"}, kind)
+			validation := fault == simulator.AccountRefused && slices.Contains([]string{"usps", "ups", "fedex", "shipengine"}, kind)
 			require.Equal(t, validation, r.FaultMayBeOrder, fault)
 		}
 	})
@@ -41,7 +41,7 @@ func TestAccountFaultsNeverRejectTheOrder(t *testing.T) {
 func TestGenericRefusalsAreAboutTheOrder(t *testing.T) {
 	t.Parallel()
 	eachKind(t, func(t *testing.T, set *accounts.Set, kind string) {
-		r := buyWith(t, set, kind, simserver.RefuseGeneric)
+		r := buyWith(t, set, kind, simulator.RefuseGeneric)
 		require.Equal(t, carrier.Rejected, r.Outcome)
 		require.Contains(t, r.Message, "phone number")
 	})
@@ -50,15 +50,15 @@ func TestGenericRefusalsAreAboutTheOrder(t *testing.T) {
 func TestSimulatedRefusalsNameTheirFields(t *testing.T) {
 	t.Parallel()
 	set := accounts.Start(t)
-	require.Equal(t, "recipients[0].contact.phoneNumber: The phone number is invalid.", buyWith(t, set, "fedex", simserver.RefuseGeneric).Message)
-	require.Equal(t, "[ERROR - [Path '/toAddress/phone'] The phone number is invalid.]", buyWith(t, set, "usps", simserver.RefuseGeneric).Message)
-	require.Contains(t, buyWith(t, set, "easypost", simserver.Refuse).Message, "address: is not served")
+	require.Equal(t, "recipients[0].contact.phoneNumber: The phone number is invalid.", buyWith(t, set, "fedex", simulator.RefuseGeneric).Message)
+	require.Equal(t, "[ERROR - [Path '/toAddress/phone'] The phone number is invalid.]", buyWith(t, set, "usps", simulator.RefuseGeneric).Message)
+	require.Contains(t, buyWith(t, set, "easypost", simulator.Refuse).Message, "address: is not served")
 }
 
 func TestUpstreamOutageIsNoRefusal(t *testing.T) {
 	t.Parallel()
 	eachKind(t, func(t *testing.T, set *accounts.Set, kind string) {
-		r, want := buyWith(t, set, kind, simserver.UpstreamOutage), carrier.Unknown
+		r, want := buyWith(t, set, kind, simulator.UpstreamOutage), carrier.Unknown
 		if kind == "easypost" {
 			want = carrier.NotBought
 			require.Equal(t, "rating_failed", r.Code)
@@ -74,12 +74,12 @@ func TestUpstreamOutageIsNoRefusal(t *testing.T) {
 func TestUnreadableResponsesLeaveAnExcerpt(t *testing.T) {
 	t.Parallel()
 	eachKind(t, func(t *testing.T, set *accounts.Set, kind string) {
-		r := buyWith(t, set, kind, simserver.Malformed)
+		r := buyWith(t, set, kind, simulator.Malformed)
 		require.NotNil(t, r.Unreadable)
 		require.Contains(t, r.Unreadable.Excerpt, set.Sim.Entries()[0].TrackingNo)
 		require.NotRegexp(t, `Müller|Fable|Springfield|\b62701\b|example\.org`, r.Unreadable.Excerpt)
-		require.Nil(t, buyWith(t, set, kind, simserver.ErrorAfterCharge).Unreadable)
-		require.Nil(t, buyWith(t, set, kind, simserver.ChargeLate).Unreadable)
+		require.Nil(t, buyWith(t, set, kind, simulator.ErrorAfterCharge).Unreadable)
+		require.Nil(t, buyWith(t, set, kind, simulator.ChargeLate).Unreadable)
 	})
 }
 
@@ -131,7 +131,7 @@ func TestEveryRequestAsksTheLimiter(t *testing.T) {
 func TestEasyshipPaidFailureIsFoundAndVoided(t *testing.T) {
 	t.Parallel()
 	set := accounts.Start(t)
-	c, r := set.Adapter("easyship"), buyWith(t, set, "easyship", simserver.PaidButFailed)
+	c, r := set.Adapter("easyship"), buyWith(t, set, "easyship", simulator.PaidButFailed)
 	require.Equal(t, carrier.CodePaidButFailed, r.Code)
 	require.Equal(t, "The house number is missing.", r.Label.Failure)
 	for range 2 {

@@ -13,7 +13,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/catalog"
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/accounts"
 )
 
@@ -50,7 +50,7 @@ func TestFedExSearchFollowsAReplacement(t *testing.T) {
 		require.Equal(t, carrier.Voided, c.Void(t.Context(), carrier.VoidRequest{LabelID: first.ID}).State)
 		second := bought(t, c.Buy(t.Context(), p))
 		require.Equal(t, []carrier.Label{shown(first, true), shown(second, false)}, search())
-		require.NoError(t, set.Sim.SetFaults(simserver.Faults{SearchMiss: 1}))
+		require.NoError(t, set.Sim.SetFaults(simulator.Faults{SearchMiss: 1}))
 		require.Empty(t, search())
 	}
 }
@@ -75,7 +75,7 @@ func TestFedExTrackingFailuresSparePurchases(t *testing.T) {
 	require.NoError(t, err, "the rotated secret is read")
 	require.Len(t, labels, 1)
 
-	require.NoError(t, set.Sim.SetFaults(simserver.Faults{SearchRefused: true}))
+	require.NoError(t, set.Sim.SetFaults(simulator.Faults{SearchRefused: true}))
 	fails()
 	set.Respond("/track/", http.StatusUnauthorized, nil)
 	fails()

@@ -14,7 +14,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/accounts"
 )
 
@@ -41,7 +41,7 @@ func handoverTraffic(t *testing.T, kind string) []accounts.Exchange {
 			require.NoError(t, err)
 		}
 		if m, ok := c.(carrier.Manifester); ok && i < 2 {
-			require.NoError(t, set.Sim.SetFaults(simserver.Faults{ManifestRules: []simserver.Rule{{Fault: simserver.Pending, Count: 1}}[:i]}))
+			require.NoError(t, set.Sim.SetFaults(simulator.Faults{ManifestRules: []simulator.Rule{{Fault: simulator.Pending, Count: 1}}[:i]}))
 			request := carrier.ManifestRequest{Shipment: s, Parcels: parcels}
 			require.Equal(t, carrier.ManifestNotCreated, m.FindManifest(t.Context(), request).Outcome)
 			request.RemoteID = m.Manifest(t.Context(), request).RemoteID

@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/accounts"
 )
 
@@ -46,7 +46,7 @@ func TestManifestReportsOmittedParcels(t *testing.T) {
 	for _, kind := range []string{"sim", "easypost", "shipengine"} {
 		set := accounts.Start(t)
 		m, request := buyParcels(t, set, kind, 2)
-		require.NoError(t, set.Sim.SetFaults(simserver.Faults{ManifestRules: []simserver.Rule{{Fault: simserver.MissingPieces}}}))
+		require.NoError(t, set.Sim.SetFaults(simulator.Faults{ManifestRules: []simulator.Rule{{Fault: simulator.MissingPieces}}}))
 		require.Equal(t, []string{request.Parcels[0].TrackingNo}, m.Manifest(t.Context(), request).Forms[0].TrackingNos, kind)
 	}
 }
@@ -55,7 +55,7 @@ func TestShipEngineFindsEveryFormOfARequest(t *testing.T) {
 	t.Parallel()
 	set := accounts.Start(t)
 	m, request := buyParcels(t, set, "shipengine", 61)
-	require.NoError(t, set.Sim.SetFaults(simserver.Faults{FormSize: 1, ManifestRules: []simserver.Rule{{Fault: simserver.Pending}}}))
+	require.NoError(t, set.Sim.SetFaults(simulator.Faults{FormSize: 1, ManifestRules: []simulator.Rule{{Fault: simulator.Pending}}}))
 	pending := m.Manifest(t.Context(), request)
 	require.Equal(t, carrier.ManifestPending, pending.Outcome)
 

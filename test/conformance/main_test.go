@@ -9,9 +9,9 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/carrier/sim/simbench"
 	"waybill/test"
 	"waybill/test/accounts"
+	"waybill/test/simbench"
 )
 
 func TestMain(m *testing.M) { test.Main(m) }

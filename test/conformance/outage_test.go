@@ -9,16 +9,16 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/accounts"
 )
 
 func TestOutageFailsQuotesAndRejectsNothing(t *testing.T) {
 	t.Parallel()
 	eachKind(t, func(t *testing.T, set *accounts.Set, kind string) {
-		for _, faults := range []simserver.Faults{
-			{Rules: []simserver.Rule{{Fault: simserver.UpstreamOutage}}},
-			{Rules: []simserver.Rule{{Fault: simserver.UnexplainedOutage}}},
+		for _, faults := range []simulator.Faults{
+			{Rules: []simulator.Rule{{Fault: simulator.UpstreamOutage}}},
+			{Rules: []simulator.Rule{{Fault: simulator.UnexplainedOutage}}},
 			{Unavailable: true},
 		} {
 			require.NoError(t, set.Sim.SetFaults(faults))

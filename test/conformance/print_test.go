@@ -9,14 +9,14 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	documents "waybill/document"
-	"waybill/internal/order/printing"
-	"waybill/internal/order/printing/printingtest"
+	"waybill/order/printing"
+	"waybill/order/printing/printingtest"
+	documents "waybill/storage/document"
 	"waybill/test/accounts"
 	"waybill/test/testdb"
 )

@@ -15,8 +15,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/internal/contract/problem"
-	"waybill/internal/order"
+	"waybill/order"
+	"waybill/outbox/problem"
 	"waybill/test/accounts"
 	"waybill/test/testfile"
 )

@@ -20,10 +20,10 @@ import (
 	"github.com/tidwall/sjson"
 
 	"waybill/carrier"
-	documents "waybill/document"
-	"waybill/internal/order/printing"
-	"waybill/internal/order/printing/printingtest"
-	"waybill/internal/platform/labelimage"
+	"waybill/internal/labelimage"
+	"waybill/order/printing"
+	"waybill/order/printing/printingtest"
+	documents "waybill/storage/document"
 	"waybill/test/accounts"
 	"waybill/test/testdb"
 )

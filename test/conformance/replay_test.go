@@ -15,10 +15,10 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"waybill/app/cli/worker"
+	"waybill/carrier/carrierverify/recording"
 	"waybill/carrier/catalog"
-	"waybill/carrier/sim/simserver"
-	"waybill/internal/cli/worker"
-	"waybill/internal/operations/carrierverify/recording"
+	"waybill/simulator"
 	"waybill/test/accounts"
 	"waybill/test/testfile"
 )
@@ -165,8 +165,8 @@ func TestVerifyRecordsFailures(t *testing.T) {
 	t.Parallel()
 	eachKind(t, func(t *testing.T, set *accounts.Set, kind string) {
 		t.Helper()
-		for _, fault := range []simserver.Fault{simserver.Refuse, simserver.OutOfFunds, simserver.ErrorAfterCharge, simserver.Malformed, simserver.Truncated} {
-			require.NoError(t, set.Sim.SetFaults(simserver.Faults{Rules: []simserver.Rule{{Fault: fault, Count: 1}}}))
+		for _, fault := range []simulator.Fault{simulator.Refuse, simulator.OutOfFunds, simulator.ErrorAfterCharge, simulator.Malformed, simulator.Truncated} {
+			require.NoError(t, set.Sim.SetFaults(simulator.Faults{Rules: []simulator.Rule{{Fault: fault, Count: 1}}}))
 			status, content := record(t, set, kind, "--order", orderFile(t, domesticOrder), "--service", accounts.Ground[kind], "--format", "zpl")
 			require.Equal(t, 1, status, fault)
 			require.NoError(t, replay(t, content), fault)

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/accounts"
 )
 
@@ -61,7 +61,7 @@ func traffic(t *testing.T, kind string) []accounts.Exchange {
 		document(t, c, label, s.Format)
 		c.Void(t.Context(), carrier.VoidRequest{LabelID: label.ID})
 	}
-	for _, fault := range []simserver.Fault{simserver.Refuse, simserver.OutOfFunds, simserver.AccountRefused} {
+	for _, fault := range []simulator.Fault{simulator.Refuse, simulator.OutOfFunds, simulator.AccountRefused} {
 		buyWith(t, set, kind, fault)
 	}
 	return set.Exchanges()

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/accounts"
 )
 
@@ -104,7 +104,7 @@ func TestUPSSearchIgnoresOtherPackages(t *testing.T) {
 func TestUPSSearchRefusedIsNoAccountFault(t *testing.T) {
 	t.Parallel()
 	set := accounts.Start(t)
-	require.NoError(t, set.Sim.SetFaults(simserver.Faults{SearchRefused: true}))
+	require.NoError(t, set.Sim.SetFaults(simulator.Faults{SearchRefused: true}))
 	for range 3 {
 		_, err := searchUPS(t, set, "REF1", plain("ups"))
 		require.ErrorContains(t, err, "add the Tracking API")

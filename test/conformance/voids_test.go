@@ -10,7 +10,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/accounts"
 )
 
@@ -248,7 +248,7 @@ func TestEasyPostOrderHasNothingToRefundUnlessAPieceIsUsed(t *testing.T) {
 	t.Parallel()
 	set := accounts.Start(t)
 	c, label := set.Adapter("easypost"), bought(t, set.Buy(t.Context(), "easypost", inPieces("easypost", 3)))
-	require.NoError(t, set.Sim.SetFaults(simserver.Faults{VoidRules: []simserver.Rule{{Fault: simserver.NothingToRefund}}}))
+	require.NoError(t, set.Sim.SetFaults(simulator.Faults{VoidRules: []simulator.Rule{{Fault: simulator.NothingToRefund}}}))
 	for range 2 {
 		require.Equal(t, carrier.VoidResult{State: carrier.Voided, Code: carrier.CodeNothingToRefund}, c.Void(t.Context(), carrier.VoidRequest{LabelID: label.ID}))
 	}
@@ -289,7 +289,7 @@ func TestSimulatorBillsALabelWithNothingToRefundOnlyIfItIsScanned(t *testing.T) 
 	t.Parallel()
 	set := accounts.Start(t)
 	label := bought(t, set.Buy(t.Context(), "sim", plain("sim")))
-	require.NoError(t, set.Sim.SetFaults(simserver.Faults{VoidRules: []simserver.Rule{{Fault: simserver.NothingToRefund}}}))
+	require.NoError(t, set.Sim.SetFaults(simulator.Faults{VoidRules: []simulator.Rule{{Fault: simulator.NothingToRefund}}}))
 	require.Equal(t, carrier.CodeNothingToRefund, set.Adapter("sim").Void(t.Context(), carrier.VoidRequest{LabelID: label.ID}).Code)
 	void := set.Sim.Entries()[1]
 	require.True(t, void.NothingToRefund)

@@ -12,7 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 )
 
 func isPurchase(req *http.Request) bool { return strings.Contains(req.URL.Path, "/labels/shipment/") }
@@ -21,9 +21,9 @@ func TestFaultAfterTheChargeIsUnknown(t *testing.T) {
 	t.Parallel()
 	r := start(t)
 	r.sim.Drain() // A hang ends at once, with a closed connection.
-	for _, fault := range []simserver.Fault{
-		simserver.ErrorAfterCharge, simserver.ResetAfterCharge, simserver.HangAfterCharge, simserver.Malformed,
-		simserver.Truncated, simserver.WrongReference, simserver.NoTracking, simserver.OverPrice,
+	for _, fault := range []simulator.Fault{
+		simulator.ErrorAfterCharge, simulator.ResetAfterCharge, simulator.HangAfterCharge, simulator.Malformed,
+		simulator.Truncated, simulator.WrongReference, simulator.NoTracking, simulator.OverPrice,
 	} {
 		p := newPurchase()
 		p.Shipment.MaxCostCents = new(int64(1000))
@@ -39,27 +39,27 @@ func TestFaultAfterTheChargeIsUnknown(t *testing.T) {
 func TestFaultBeforeTheCharge(t *testing.T) {
 	t.Parallel()
 	r := start(t)
-	for fault, want := range map[simserver.Fault]struct {
+	for fault, want := range map[simulator.Fault]struct {
 		outcome carrier.Outcome
 		account carrier.AccountFault
 	}{
-		simserver.Refuse:         {carrier.Rejected, ""},
-		simserver.RefuseGeneric:  {carrier.Rejected, ""},
-		simserver.OutOfFunds:     {carrier.NotBought, carrier.OutOfFunds},
-		simserver.AccountRefused: {carrier.NotBought, carrier.BadCredentials},
-		simserver.RateLimited:    {carrier.NotBought, carrier.Throttled},
+		simulator.Refuse:         {carrier.Rejected, ""},
+		simulator.RefuseGeneric:  {carrier.Rejected, ""},
+		simulator.OutOfFunds:     {carrier.NotBought, carrier.OutOfFunds},
+		simulator.AccountRefused: {carrier.NotBought, carrier.BadCredentials},
+		simulator.RateLimited:    {carrier.NotBought, carrier.Throttled},
 
 		// The connector cannot tell these from a failure after the charge.
-		simserver.UpstreamOutage:    {carrier.Unknown, ""},
-		simserver.ErrorBeforeCharge: {carrier.Unknown, ""},
-		simserver.ResetBeforeCharge: {carrier.Unknown, ""},
+		simulator.UpstreamOutage:    {carrier.Unknown, ""},
+		simulator.ErrorBeforeCharge: {carrier.Unknown, ""},
+		simulator.ResetBeforeCharge: {carrier.Unknown, ""},
 	} {
 		p := newPurchase()
 		r.failNext(t, fault)
 		result := r.account.Buy(t.Context(), p)
 		require.Equal(t, want.outcome, result.Outcome, fault)
 		require.Equal(t, want.account, result.AccountFault, fault)
-		require.Equal(t, fault == simserver.RateLimited, result.RetryAfter > 0, fault)
+		require.Equal(t, fault == simulator.RateLimited, result.RetryAfter > 0, fault)
 		require.Zero(t, r.charges(p), "%s: the connector repeated the purchase", fault)
 		found, err := r.find(t, p)
 		require.NoError(t, err, fault)

@@ -15,8 +15,8 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/catalog"
-	"waybill/carrier/sim/simserver"
-	"waybill/internal/platform/daemon"
+	"waybill/internal/daemon"
+	"waybill/simulator"
 	"waybill/test"
 	"waybill/test/rig"
 )
@@ -31,7 +31,7 @@ func TestMain(m *testing.M) { test.Main(m) }
 
 // chain is the example connector between Waybill's adapter and a simulator.
 type chain struct {
-	sim     *simserver.Server
+	sim     *simulator.Server
 	process *daemon.Program
 	addr    string
 	account carrier.Carrier
@@ -46,7 +46,7 @@ func start(t *testing.T) *chain {
 	r := &chain{addr: rig.FreeAddr(t)}
 	python, err := daemon.Ensure(t.Context(), t.Output(), "python3", "python3")
 	require.NoError(t, err)
-	r.sim, err = simserver.Open(simserver.Config{LedgerPath: filepath.Join(dir, "ledger"), Secret: apiKey, Now: time.Now})
+	r.sim, err = simulator.Open(simulator.Config{LedgerPath: filepath.Join(dir, "ledger"), Secret: apiKey, Now: time.Now})
 	require.NoError(t, err)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, req *http.Request) {
 		if intercept := r.intercept.Load(); intercept == nil || !(*intercept)(w, req) {
@@ -84,15 +84,15 @@ func (r *chain) before(intercept func(http.ResponseWriter, *http.Request) bool) 
 }
 
 // failNext injects a fault into the next purchase.
-func (r *chain) failNext(t *testing.T, fault simserver.Fault) {
+func (r *chain) failNext(t *testing.T, fault simulator.Fault) {
 	t.Helper()
-	require.NoError(t, r.sim.SetFaults(simserver.Faults{Rules: []simserver.Rule{{Fault: fault, Count: 1}}}))
+	require.NoError(t, r.sim.SetFaults(simulator.Faults{Rules: []simulator.Rule{{Fault: fault, Count: 1}}}))
 }
 
 // charges counts the carrier's charges for a purchase.
 func (r *chain) charges(p carrier.Purchase) (n int) {
 	for _, e := range r.sim.Entries() {
-		if e.Kind == simserver.Charge && e.Reference == p.Reference {
+		if e.Kind == simulator.Charge && e.Reference == p.Reference {
 			n++
 		}
 	}

@@ -16,8 +16,8 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/platform/daemon"
-	"waybill/internal/platform/pgcluster"
+	"waybill/internal/daemon"
+	"waybill/internal/pgcluster"
 	"waybill/test/pgrig"
 	"waybill/test/rig"
 	"waybill/test/testdb"

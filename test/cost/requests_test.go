@@ -163,7 +163,7 @@ var unvisited = regexp.MustCompile(`^/console/($|oidc/|(uploads|doubt/history|do
 
 // consoleRequests follows the console's links and fills in its filters, and checks that this reaches each of its routes.
 func (in *installation) consoleRequests() (requests []string) {
-	sources, err := filepath.Glob("../../internal/transport/console/*.go")
+	sources, err := filepath.Glob("../../app/console/*.go")
 	require.NoError(in.t, err)
 	mux, missing, queue := http.NewServeMux(), map[string]bool{}, []string{"/console/"}
 	for _, unlinked := range []string{"credits/{credit_id}", "findings/{finding_id}/parcels.csv", "runs/{run_id}/report.html", "runs/{run_id}/accruals.csv"} {

@@ -13,8 +13,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/platform/daemon"
-	"waybill/internal/platform/position"
+	"waybill/internal/daemon"
+	"waybill/internal/position"
 	"waybill/test/kafkarig"
 	"waybill/test/rig"
 	"waybill/test/testdb"

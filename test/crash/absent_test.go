@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/platform/fault"
+	"waybill/internal/fault"
 )
 
 // TestNothingIsLeftInReleases: without the tag no program has a hook, the name of a point or the name
@@ -25,11 +25,11 @@ func TestNothingIsLeftInReleases(t *testing.T) {
 		words = append(words, step)
 	}
 	broken := built(t, "api", "-tags", "faultinject")
-	require.Contains(t, symbols(t, broken), "waybill/internal/platform/fault.Point")
+	require.Contains(t, symbols(t, broken), "waybill/internal/fault.Point")
 	require.Contains(t, wordsIn(t, broken, words), "before_commit")
 	for _, program := range []string{"api", "worker", "reconcile"} {
 		release := built(t, program)
-		require.NotContains(t, symbols(t, release), "waybill/internal/platform/fault", program)
+		require.NotContains(t, symbols(t, release), "waybill/internal/fault", program)
 		require.Empty(t, wordsIn(t, release, words), program)
 	}
 }

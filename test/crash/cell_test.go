@@ -15,7 +15,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"waybill/carrier"
-	"waybill/internal/platform/fault"
+	"waybill/internal/fault"
 	"waybill/test/testdb"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	"waybill/carrier"
-	"waybill/outbox"
+	"waybill/outbox/jobs"
 )
 
 // dispatcherEvents are the dispatcher's transactions: a purchase asks for its account, a permit is taken
@@ -69,7 +69,7 @@ func (s *story) steer(j job, run func()) {
 			SET paused_by = (SELECT 'ops' FROM label_intents WHERE caller_id = $1 AND idem_key = $2 AND open_calls = 0 AND $3)
 			WHERE carrier = 'sim'`, s.caller, s.order.Key, calls == 1)
 	}
-	var args outbox.BuyLabel // All jobs that can be parked have the field Resumed.
+	var args jobs.BuyLabel // All jobs that can be parked have the field Resumed.
 	s.require().NoError(json.Unmarshal(j.Args, &args))
 	if d.queued && !args.Resumed.Permit {
 		s.exec(`UPDATE carrier_accounts SET throttled_until = now() + interval '20 seconds'`)

@@ -4,12 +4,14 @@ package crash
 
 import (
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
-	"waybill/outbox"
+	"waybill/outbox/accept"
+	"waybill/outbox/query"
+	"waybill/outbox/void"
 )
 
 // settleWithin is L8: how long after the last fault everything has settled.
@@ -97,9 +99,9 @@ func (s *story) requireLedger(e end) {
 	r.Equal(e.Labels, s.count(`
 		SELECT count(*) FROM labels
 		WHERE intent_id = $1 AND held AND note = $2 AND void_state = 'voided' AND revision = $3`,
-		e.ID, theNote, outbox.FirstRevision+3),
+		e.ID, theNote, query.FirstRevision+3),
 		"L5: a change of the label, or its void, was lost or made twice")
-	first := map[int]string{0: outbox.VoidNone, 1: outbox.VoidVoided}[e.Labels]
+	first := map[int]string{0: void.None, 1: void.Voided}[e.Labels]
 	r.Equal(1, s.count(`SELECT count(*) FROM labels WHERE caller_id = $1 AND label_version = 1 AND void_state = $2`, s.caller, first),
 		"the label before is void if, and only if, the next was bought")
 	r.False(s.witness.voidedEarly(), "the label before was void before the next was sold")
@@ -114,21 +116,21 @@ func (s *story) requireAnswers(e end) {
 	r := s.require()
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	var final *outbox.Answer
+	var final *accept.Answer
 	for _, h := range s.heard {
 		a := h.answer
 		if h.to == otherCaller {
-			r.Equal(outbox.ParcelLabelled, a.Kind, "L7")
-			r.Equal(uuid.Nil, a.IntentID, "L7: another caller is told of the intent")
+			r.Equal(accept.ParcelLabelled, a.Kind, "L7")
+			r.Equal(uuid.Nil(), a.IntentID, "L7: another caller is told of the intent")
 			continue
 		}
 		r.Equal(e.ID, a.IntentID, "L5: %s was answered with another intent", h.to)
 		switch a.Kind {
-		case outbox.Accepted, outbox.InProgress, outbox.Doubtful:
+		case accept.Accepted, accept.InProgress, accept.Doubtful:
 			r.Equal(theOrder, h.to, "L6")
-		case outbox.KeyReused:
+		case accept.KeyReused:
 			r.Equal(otherBody, h.to, "L6: %s is refused", h.to)
-		case outbox.Final:
+		case accept.Final:
 			r.NotEqual(otherBody, h.to, "L6: another body got the answer")
 			if final == nil {
 				final = &a

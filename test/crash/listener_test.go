@@ -7,8 +7,8 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"sync"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 

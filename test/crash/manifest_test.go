@@ -7,12 +7,15 @@ import (
 	"fmt"
 	"slices"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
-	"waybill/outbox"
+	"waybill/outbox/jobs"
+	"waybill/outbox/manifest"
+	"waybill/outbox/purchase"
+	"waybill/outbox/query"
 )
 
 // manifestReply is what the carrier does with one manifest call.
@@ -78,7 +81,7 @@ func (w *witness) manifests() []carrier.ManifestForm {
 }
 
 // accountNames resolves the accounts of a process. Their names are their ids.
-type accountNames map[string]outbox.Account
+type accountNames map[string]purchase.Account
 
 func (accountNames) Names() []string       { return []string{"sim", spare} }
 func (accountNames) ID(name string) string { return name }
@@ -96,7 +99,7 @@ func (s *story) requestManifest(p *process, key string) error {
 	if err != nil {
 		return err
 	}
-	_, _, err = p.manifests.Create(p.ctx, outbox.Scope{CallerID: s.caller}, outbox.ManifestRequest{Key: key, LabelIDs: ids})
+	_, _, err = p.manifests.Create(p.ctx, query.Scope{CallerID: s.caller}, manifest.Request{Key: key, LabelIDs: ids})
 	return err
 }
 
@@ -128,7 +131,7 @@ func (s *story) competeForManifest(p *process) {
 	_ = s.requestManifest(p, "rival") // The story repeats all of this.
 	var id uuid.UUID
 	if s.db.QueryRow(ctx, `SELECT batch_id FROM manifest_batches`).Scan(&id) == nil {
-		_ = job{Kind: outbox.SendManifest{}.Kind(), Attempt: 1, Args: fmt.Appendf(nil, `{"batch_id":%q,"carrier":"sim"}`, id)}.run(p)
+		_ = job{Kind: jobs.SendManifest{}.Kind(), Attempt: 1, Args: fmt.Appendf(nil, `{"batch_id":%q,"carrier":"sim"}`, id)}.run(p)
 	}
 }
 

@@ -7,7 +7,7 @@ import (
 	"crypto/sha256"
 
 	"waybill/carrier"
-	"waybill/outbox"
+	"waybill/outbox/accept"
 )
 
 // pieceEvents are the events that receive or store pieces. The others are the same for one parcel.
@@ -37,10 +37,10 @@ func (s *story) requirePieces(e end) {
 	alone := s.order
 	alone.Key, alone.Fingerprint = alone.Key+":alone", sha256.Sum256([]byte("one piece"))
 	alone.Parcel.ParcelNo, alone.Shipment = 3, alone.Shipment.Parcels()[2]
-	var answer outbox.Answer
+	var answer accept.Answer
 	s.retry("ordering a piece", func(p *process) (err error) {
-		answer, err = p.box.Accept(p.ctx, alone)
+		answer, err = p.box.Orders.Accept(p.ctx, alone)
 		return err
 	})
-	r.Equal(outbox.ParcelLabelled, answer.Kind, "L2: a piece can be bought alone")
+	r.Equal(accept.ParcelLabelled, answer.Kind, "L2: a piece can be bought alone")
 }

@@ -26,8 +26,14 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/zap"
 
-	"waybill/internal/platform/fault"
+	"waybill/internal/fault"
 	"waybill/outbox"
+	"waybill/outbox/fetch"
+	"waybill/outbox/machine"
+	"waybill/outbox/manifest"
+	"waybill/outbox/purchase"
+	"waybill/outbox/search"
+	"waybill/outbox/void"
 	"waybill/webhook"
 )
 
@@ -42,14 +48,14 @@ type process struct {
 	ctx      context.Context //nolint:containedctx // It is the process's own, as main's is.
 	stop     context.CancelFunc
 	box      *outbox.Outbox
-	buyer    *outbox.Buyer
-	fetcher  *outbox.Fetcher
-	voider   *outbox.Voider
-	searcher *outbox.Searcher
+	buyer    *purchase.Worker
+	fetcher  *fetch.Fetcher
+	voider   *void.Voider
+	searcher *search.Searcher
 	sender   *webhook.Sender
 
-	manifests  *outbox.Manifests
-	manifester *outbox.Manifester
+	manifests  *manifest.Service
+	manifester *manifest.Sender
 
 	// connector is nil unless the account is of kind http.
 	connector *httptest.Server
@@ -87,7 +93,7 @@ func (w *world) start(faults ...breakage) *process {
 		Flushers: 1,
 		Queue:    16,
 		Patience: w.patience,
-		Policy:   outbox.Policy{MinSpacing: time.Second},
+		Policy:   machine.Policy{MinSpacing: time.Second},
 		Logger:   w.logger.With(zap.String("process", p.name)),
 		Metrics:  outbox.NewMetrics(prometheus.NewRegistry()),
 		Now:      w.now,
@@ -95,18 +101,18 @@ func (w *world) start(faults ...breakage) *process {
 		ManualDispatch: true,
 	})
 	require.NoError(w.t, err)
-	accounts := map[string]outbox.Account{}
+	accounts := map[string]purchase.Account{}
 	for _, name := range []string{"sim", spare} {
-		account := outbox.Account{Carrier: w.witness.lineOf(p, name), Timeout: timeout, RequestsPerMinute: w.requestsPerMinute}
+		account := purchase.Account{Carrier: w.witness.lineOf(p, name), Timeout: timeout, RequestsPerMinute: w.requestsPerMinute}
 		if w.witness.connector && name != spare {
 			account.Carrier = w.connectorOf(p, name)
 		}
 		if w.witness.shipsAnyway {
-			account.ShipAnyway = outbox.ShipAnyway{After: 4 * time.Second, DailyLimitCents: 100_000}
+			account.ShipAnyway = machine.ShipAnyway{After: 4 * time.Second, DailyLimitCents: 100_000}
 		}
 		accounts[name] = account
 	}
-	p.buyer, err = p.box.NewBuyer(accounts)
+	p.buyer, err = p.box.Purchases.NewWorker(accounts)
 	require.NoError(w.t, err)
 	p.fetcher, p.voider = p.box.NewFetcher(accounts), p.box.NewVoider(accounts)
 	p.searcher = p.box.NewSearcher(accounts)
@@ -341,4 +347,13 @@ func (c *conn) Read(b []byte) (int, error) {
 		return 0, errors.Join(net.ErrClosed, c.Conn.Close())
 	}
 	return n, err
+}
+
+// requeueOrphans runs both tasks that give unfinished work a live job.
+func (p *process) requeueOrphans() error {
+	_, err := p.box.Maintenance.ReviveJobs(p.ctx)
+	if err == nil {
+		_, err = p.box.Maintenance.ReplaceLostJobs(p.ctx)
+	}
+	return err
 }

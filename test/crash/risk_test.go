@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"waybill/carrier"
-	"waybill/outbox"
+	"waybill/outbox/settle"
 )
 
 // risking holds the ways in which people leave a doubt without proof. Searches miss until the order has ended.
@@ -54,5 +54,5 @@ func (s *story) orderNextVersion() {
 func (s *story) overlooksSale() bool { return s.scenario.mistaken && s.risks() == 0 }
 
 func (s *story) settledAsBought() bool {
-	return slices.ContainsFunc(s.decisions, func(d decision) bool { return d.settlement.Verdict == outbox.VerdictBought })
+	return slices.ContainsFunc(s.decisions, func(d decision) bool { return d.settlement.Verdict == settle.Bought })
 }

@@ -4,12 +4,12 @@ package crash
 
 import (
 	"slices"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
-	"waybill/outbox"
+	"waybill/outbox/accept"
 )
 
 // scenario varies the standard story beyond the carrier's replies.
@@ -185,7 +185,7 @@ func (s *story) vary(sc scenario) {
 		s.order.Shipment = s.order.Shipment.WithPieces(carrier.Pieces{{WeightG: 700}, {WeightG: 500}, {WeightG: 250}})
 	}
 	if sc.fallback {
-		s.order.Fallbacks = &outbox.Fallbacks{Choices: []outbox.Choice{{Carrier: spare, Shipment: s.order.Shipment}}}
+		s.order.Fallbacks = &accept.Fallbacks{Choices: []accept.Choice{{Carrier: spare, Shipment: s.order.Shipment}}}
 		s.deferred = max(1, len(sc.replies)-1) // Each call that proves no sale allows one more.
 	}
 	if sc.objects {
@@ -226,14 +226,14 @@ func (s *story) moveDocuments() {
 		s.exec(`DELETE FROM `+table+` AS d USING labels AS l WHERE l.label_id = d.label_id AND l.caller_id <> $1`, s.caller)
 	}
 	s.retry("moving documents", func(p *process) error {
-		_, err := p.box.Documents().Move(p.ctx)
+		_, err := p.box.Documents.Files.Move(p.ctx)
 		return err
 	})
 	s.wakeAll()
 	var id uuid.UUID
 	s.require().NoError(s.db.QueryRow(ctx, `SELECT label_id FROM label_documents WHERE content IS NULL`).Scan(&id))
 	s.retry("reading the document", func(p *process) error {
-		_, err := p.box.Document(p.ctx, s.caller, id)
+		_, _, err := p.box.Documents.Label(p.ctx, s.caller, id, 1)
 		return err
 	})
 }

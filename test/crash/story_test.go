@@ -9,15 +9,21 @@ import (
 	"fmt"
 	"sync"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/rivertype"
 
 	"waybill/carrier"
-	"waybill/document/documenttest"
-	"waybill/outbox"
+	"waybill/outbox/accept"
+	"waybill/outbox/jobs"
+	"waybill/outbox/machine"
+	"waybill/outbox/query"
+	"waybill/outbox/recovery"
+	"waybill/outbox/revise"
+	"waybill/outbox/settle"
+	"waybill/storage/document/documenttest"
 	"waybill/test/testdb"
 )
 
@@ -44,7 +50,7 @@ var hard = map[carrier.Class]string{carrier.Keyed: "Lost", carrier.ByLookup: "Ne
 type story struct {
 	*world
 
-	order    outbox.Submission
+	order    accept.Submission
 	listener *listener
 	scenario scenario
 	bucket   documenttest.Memory
@@ -62,14 +68,14 @@ type story struct {
 
 // decision is a settlement as the operator sends it.
 type decision struct {
-	key        outbox.SettlementKey
-	settlement outbox.Settlement
+	key        settle.Key
+	settlement settle.Settlement
 }
 
 // heard is an answer that a client got, and to what.
 type heard struct {
 	to     string
-	answer outbox.Answer
+	answer accept.Answer
 }
 
 // The requests of a story: the order, the same key with another body, the same parcel and body with
@@ -85,11 +91,11 @@ const (
 const theNote = "ring twice"
 
 func newStory(w *world, n int64) *story {
-	s := &story{world: w, order: outbox.Submission{
+	s := &story{world: w, order: accept.Submission{
 		CallerID:  w.caller,
 		Key:       fmt.Sprintf("label:%d:1:v2", n),
 		RequestID: fmt.Sprintf("request-%d", n),
-		Parcel:    outbox.Parcel{OrderID: n, ParcelNo: 1, LabelVersion: 2},
+		Parcel:    query.Parcel{OrderID: n, ParcelNo: 1, LabelVersion: 2},
 		Carrier:   "sim",
 		// Every story is that of a reprint: the label before must be void after it, and never before.
 		VoidPrevious: true,
@@ -104,7 +110,7 @@ func newStory(w *world, n int64) *story {
 	return s
 }
 
-func (s *story) request(what string) outbox.Submission {
+func (s *story) request(what string) accept.Submission {
 	sub := s.order
 	switch what {
 	case otherBody:
@@ -119,21 +125,21 @@ func (s *story) request(what string) outbox.Submission {
 	return sub
 }
 
-func (s *story) hear(to string, a outbox.Answer) {
+func (s *story) hear(to string, a accept.Answer) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.heard = append(s.heard, heard{to, a})
 }
 
 // submit sends a request as a good client does: until there is an answer.
-func (s *story) submit(what string) outbox.Answer {
-	return s.until(what, func(p *process) (outbox.Answer, error) { return p.box.Accept(p.ctx, s.request(what)) })
+func (s *story) submit(what string) accept.Answer {
+	return s.until(what, func(p *process) (accept.Answer, error) { return p.box.Orders.Accept(p.ctx, s.request(what)) })
 }
 
 // until repeats a request until it is answered.
-func (s *story) until(what string, request func(*process) (outbox.Answer, error)) outbox.Answer {
+func (s *story) until(what string, request func(*process) (accept.Answer, error)) accept.Answer {
 	for range 20 {
-		answered := make(chan outbox.Answer, 1)
+		answered := make(chan accept.Answer, 1)
 		err := s.ask(func(p *process) error {
 			a, err := request(p)
 			if err == nil && !p.grave() {
@@ -147,7 +153,7 @@ func (s *story) until(what string, request func(*process) (outbox.Answer, error)
 		}
 	}
 	s.require().Fail("no answer to " + what + ", however often it is sent")
-	return outbox.Answer{}
+	return accept.Answer{}
 }
 
 // sellFirst is how the parcel got the label that the story's is to replace.
@@ -176,7 +182,7 @@ func (s *story) play() {
 		s.beginRecovery()
 	}
 	a := s.submit(theOrder)
-	s.require().NotEqual(uuid.Nil, a.IntentID)
+	s.require().NotEqual(uuid.Nil(), a.IntentID)
 	s.submit(otherBody)
 	s.withdraw(1, a.IntentID)
 	if max(s.scenario.cancelBefore, s.scenario.expireBefore) > 1 {
@@ -219,9 +225,9 @@ func (s *story) settle() {
 	for range 200 {
 		state, settler := s.state()
 		switch {
-		case state != string(outbox.Pending) && state != string(outbox.InDoubt):
+		case state != string(machine.Pending) && state != string(machine.InDoubt):
 			return
-		case settler == string(outbox.SettledByPerson) && !s.cancelling():
+		case settler == string(machine.SettledByPerson) && !s.cancelling():
 			if (s.mode != napping || !s.wakeAll()) && !s.reconsider() {
 				s.decide()
 			}
@@ -250,19 +256,19 @@ func (s *story) decide() {
 	s.require().NoError(s.db.QueryRow(ctx, `
 		SELECT intent_id, reference FROM label_intents
 		WHERE caller_id = $1 AND idem_key = $2`, s.caller, s.order.Key).Scan(&id, &reference))
-	settlement := outbox.Settlement{
-		IntentID: id, Verdict: outbox.VerdictTryAgain, Actor: "ops", Why: "the invoice of the day",
+	settlement := settle.Settlement{
+		IntentID: id, Verdict: settle.TryAgain, Actor: "ops", Why: "the invoice of the day",
 	}
 	sold, calls := s.witness.ledger()
 	if labels := s.kept(sold[reference]); len(labels) > 0 && !s.overlooksSale() {
-		settlement.Verdict, settlement.Account, settlement.Label = outbox.VerdictBought, account, &labels[0]
+		settlement.Verdict, settlement.Account, settlement.Label = settle.Bought, account, &labels[0]
 	} else {
 		s.tryAgain = calls
 	}
-	d := decision{outbox.SettlementKey{CallerID: s.caller, Key: fmt.Sprint("settle:", len(s.decisions))}, settlement}
+	d := decision{settle.Key{CallerID: s.caller, Key: fmt.Sprint("settle:", len(s.decisions))}, settlement}
 	s.decisions = append(s.decisions, d)
 	_ = s.ask(func(p *process) error { // The state tells.
-		_, err := p.box.SettleOnce(p.ctx, d.key, d.settlement)
+		_, err := p.box.Settlements.Settle(p.ctx, d.key, d.settlement, nil)
 		return err
 	})
 }
@@ -277,7 +283,7 @@ func (s *story) decideAgain() {
 		told := errNoAnswer
 		for n := 0; n < 20 && told != nil; n++ {
 			told = s.ask(func(p *process) error {
-				settled, err := p.box.SettleOnce(p.ctx, d.key, d.settlement)
+				settled, err := p.box.Settlements.Settle(p.ctx, d.key, d.settlement, nil)
 				if err == nil && !settled.Replayed {
 					return errors.New("L4: settled a second time")
 				}
@@ -292,17 +298,17 @@ func (s *story) decideAgain() {
 // until it is told that it is done.
 func (s *story) revise() {
 	held, note := true, theNote
-	label := s.change(outbox.Change{Held: &held, Note: &note}, outbox.Condition{outbox.FirstRevision})
+	label := s.change(revise.Change{Held: &held, Note: &note}, revise.Condition{query.FirstRevision})
 	if label != nil {
-		s.require().EqualValues(outbox.FirstRevision+1, label.Revision)
+		s.require().EqualValues(query.FirstRevision+1, label.Revision)
 	}
 }
 
 // void is the client that wants its money back.
-func (s *story) void() { s.change(outbox.Change{Void: true}, nil) }
+func (s *story) void() { s.change(revise.Change{Void: true}, nil) }
 
 // change changes the label until the client is told that it is done; nil if there is none.
-func (s *story) change(change outbox.Change, when outbox.Condition) *outbox.Label {
+func (s *story) change(change revise.Change, when revise.Condition) *query.Label {
 	var id uuid.UUID
 	err := s.db.QueryRow(ctx, `
 		SELECT label_id FROM labels WHERE caller_id = $1 AND created_by_key = $2 AND lost_no = 0`, s.caller, s.order.Key).Scan(&id)
@@ -311,9 +317,9 @@ func (s *story) change(change outbox.Change, when outbox.Condition) *outbox.Labe
 	}
 	s.require().NoError(err)
 	for range 20 {
-		changed := make(chan outbox.Label, 1)
+		changed := make(chan query.Label, 1)
 		if s.ask(func(p *process) error {
-			label, err := p.box.Revise(p.ctx, s.caller, id, change, when)
+			label, err := p.box.Revisions.Revise(p.ctx, s.caller, id, change, when)
 			if err == nil && !p.grave() {
 				changed <- label
 			}
@@ -329,11 +335,11 @@ func (s *story) change(change outbox.Change, when outbox.Condition) *outbox.Labe
 // afterwards is all that a client can ask when everything is decided.
 func (s *story) afterwards(id uuid.UUID) {
 	s.submit(theOrder)
-	s.until(theOrder, func(p *process) (outbox.Answer, error) { return p.box.Wait(p.ctx, outbox.Answer{IntentID: id}) })
+	s.until(theOrder, func(p *process) (accept.Answer, error) { return p.box.Waiter.Wait(p.ctx, accept.Answer{IntentID: id}) })
 	for _, what := range []string{theOrder, otherBody} {
 		sub := s.request(what)
-		s.until(what, func(p *process) (outbox.Answer, error) {
-			return p.box.Lookup(p.ctx, sub.CallerID, sub.Key, &sub.Fingerprint)
+		s.until(what, func(p *process) (accept.Answer, error) {
+			return p.box.Orders.Lookup(p.ctx, sub)
 		})
 	}
 	s.submit(otherBody)
@@ -356,7 +362,7 @@ func (s *story) purge() {
 			return
 		}
 		_ = s.ask(func(p *process) error { // It is done again until the key is gone.
-			_, err := p.box.SweepKeys(p.ctx)
+			_, err := p.box.Maintenance.SweepKeys(p.ctx)
 			return err
 		})
 	}
@@ -370,7 +376,7 @@ func (s *story) beginRecovery() {
 			return
 		}
 		_ = s.ask(func(p *process) error {
-			return p.box.BeginRecovery(p.ctx, outbox.Recovery{
+			return recovery.Store{DB: s.lent}.Begin(p.ctx, recovery.Restore{
 				LostSince: time.Now().Add(-time.Hour), Actor: "ops", Why: "the disk is gone",
 			})
 		})
@@ -384,7 +390,7 @@ func (s *story) endRecovery() {
 			return
 		}
 		_ = s.ask(func(p *process) error {
-			_, err := p.box.EndRecovery(p.ctx, "ops", "all is adopted")
+			_, err := recovery.Store{DB: s.lent}.End(p.ctx, "ops", "all is adopted")
 			return err
 		})
 	}
@@ -394,25 +400,25 @@ func (s *story) endRecovery() {
 // compete is what another process does at the same moment: the same request, the same purchase, the
 // same housekeeping.
 func (s *story) compete(p *process) {
-	a, err := p.box.Accept(p.ctx, s.order)
+	a, err := p.box.Orders.Accept(p.ctx, s.order)
 	if err == nil {
 		s.hear(theOrder, a)
 		if s.scenario.cancelBefore > 0 {
 			_, _ = p.box.Cancel(p.ctx, s.caller, a.IntentID, "") // The story repeats it.
 		}
-		_ = p.buyer.Work(p.ctx, &river.Job[outbox.BuyLabel]{ // What it came to is in the tables.
-			JobRow: &rivertype.JobRow{Attempt: 1}, Args: outbox.BuyLabel{IntentID: a.IntentID, Carrier: "sim"},
+		_ = p.buyer.Work(p.ctx, &river.Job[jobs.BuyLabel]{ // What it came to is in the tables.
+			JobRow: &rivertype.JobRow{Attempt: 1}, Args: jobs.BuyLabel{IntentID: a.IntentID, Carrier: "sim"},
 		})
 	}
 	if err == nil && s.witness.caps.Search != nil {
-		_ = p.searcher.Work(p.ctx, &river.Job[outbox.SearchLabel]{
-			JobRow: &rivertype.JobRow{Attempt: 1}, Args: outbox.SearchLabel{IntentID: a.IntentID, Carrier: "sim"},
+		_ = p.searcher.Work(p.ctx, &river.Job[jobs.SearchLabel]{
+			JobRow: &rivertype.JobRow{Attempt: 1}, Args: jobs.SearchLabel{IntentID: a.IntentID, Carrier: "sim"},
 		})
 	}
 	// The story repeats all of these.
 	if s.aroundJob != nil {
 		_ = p.box.Dispatch(p.ctx)
 	}
-	_, _ = p.box.RequeueOrphans(p.ctx)
-	_, _ = p.box.SweepKeys(p.ctx)
+	_ = p.requeueOrphans()
+	_, _ = p.box.Maintenance.SweepKeys(p.ctx)
 }

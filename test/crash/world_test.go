@@ -19,8 +19,8 @@ import (
 	"go.uber.org/zap"
 	"go.uber.org/zap/zapcore"
 
-	"waybill/document"
-	"waybill/outbox"
+	"waybill/outbox/jobs"
+	"waybill/storage/document"
 	"waybill/test/testdb"
 )
 
@@ -368,15 +368,15 @@ func (w *world) work(p *process, j job) error {
 func (j job) run(p *process) error {
 	row := &rivertype.JobRow{ID: j.ID, Attempt: j.Attempt}
 	switch j.Kind {
-	case outbox.FetchDocument{}.Kind():
+	case jobs.FetchDocument{}.Kind():
 		return workWith(p.ctx, p.fetcher, row, j.Args)
-	case outbox.VoidLabel{}.Kind():
+	case jobs.VoidLabel{}.Kind():
 		return workWith(p.ctx, p.voider, row, j.Args)
-	case outbox.SearchLabel{}.Kind():
+	case jobs.SearchLabel{}.Kind():
 		return workWith(p.ctx, p.searcher, row, j.Args)
-	case outbox.SendManifest{}.Kind():
+	case jobs.SendManifest{}.Kind():
 		return workWith(p.ctx, p.manifester, row, j.Args)
-	case outbox.SendEvents{}.Kind():
+	case jobs.SendEvents{}.Kind():
 		return workWith(p.ctx, p.sender, row, j.Args)
 	default:
 		return workWith(p.ctx, p.buyer, row, j.Args)
@@ -403,11 +403,11 @@ func (w *world) round() bool {
 	}
 	if !due {
 		err := w.ask(func(p *process) error {
-			_, err := p.box.RequeueOrphans(p.ctx)
+			err := p.requeueOrphans()
 			if w.witness.caps.Search != nil {
 				err = errors.Join(err, p.box.EnqueueSearches(p.ctx))
 			}
-			return errors.Join(err, p.box.RequeueEvents(p.ctx))
+			return errors.Join(err, p.box.Maintenance.RequeueEvents(p.ctx))
 		})
 		if err != nil {
 			return true

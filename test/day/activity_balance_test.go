@@ -1,7 +1,7 @@
 package day
 
 import (
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/day/record"
 )
 
@@ -9,7 +9,7 @@ import (
 // wait for the top-up, or have a price limit that their alternative exceeds.
 func emptyBalance(a *activity) error {
 	start := a.between(0.12, 0.18)
-	a.at(start, func() error { return a.incident(prepaid, "no funds", simserver.OutOfFunds, start+0.15) })
+	a.at(start, func() error { return a.incident(prepaid, "no funds", simulator.OutOfFunds, start+0.15) })
 	for i, at := range a.spread(scaled(36), 0.02, 0.95) {
 		o := a.parcel(shop, prepaid)
 		if i%3 > 0 {

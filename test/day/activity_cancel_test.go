@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"time"
 
-	"waybill/internal/platform/loop"
+	"waybill/internal/loop"
 	"waybill/test/day/record"
 )
 

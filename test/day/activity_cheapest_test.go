@@ -1,7 +1,7 @@
 package day
 
 import (
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/day/record"
 )
 
@@ -10,7 +10,7 @@ import (
 func cheapest(a *activity) error {
 	batch := several(scaled(30), a.cheapestParcel)
 	a.at(a.between(0.01, 0.03), func() error {
-		if err := a.carriers[budget].inject(a.ctx, simserver.Rule{Fault: simserver.RateLimited, Count: 1}); err != nil {
+		if err := a.carriers[budget].inject(a.ctx, simulator.Rule{Fault: simulator.RateLimited, Count: 1}); err != nil {
 			return err
 		}
 		return a.placeBatches(batch)

@@ -7,7 +7,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"waybill/internal/platform/loop"
+	"waybill/internal/loop"
 )
 
 // checkout asks for rates now and then, and without a pause during a promotion.

@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"time"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/day/record"
 )
 
@@ -16,8 +16,8 @@ func closing(a *activity) error {
 	if !a.handover {
 		return nil
 	}
-	if err := a.carriers[postal].changeFaults(a.ctx, func(f *simserver.Faults) {
-		f.ManifestRules = []simserver.Rule{{Fault: simserver.HangAfterCharge, Count: 1}}
+	if err := a.carriers[postal].changeFaults(a.ctx, func(f *simulator.Faults) {
+		f.ManifestRules = []simulator.Rule{{Fault: simulator.HangAfterCharge, Count: 1}}
 	}); err != nil {
 		return err
 	}

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"waybill/carrier/sim/simserver"
-	"waybill/internal/platform/loop"
+	"waybill/internal/loop"
+	"waybill/simulator"
 	"waybill/test/day/record"
 )
 
@@ -19,7 +19,7 @@ func connectorOrders(a *activity) error {
 		a.note("The programs under test have no kind http, so the connector was left out.")
 		return nil
 	}
-	if err := c.inject(a.ctx, simserver.Rule{Fault: simserver.ResetAfterCharge, Probability: 0.04}); err != nil {
+	if err := c.inject(a.ctx, simulator.Rule{Fault: simulator.ResetAfterCharge, Probability: 0.04}); err != nil {
 		return err
 	}
 	for i, at := range a.spread(scaled(60), 0.02, 0.95) {
@@ -69,7 +69,7 @@ func killConnector(a *activity) error {
 			if err := loop.Sleep(a.ctx, time.Until(a.clock(at))); err != nil {
 				return err
 			}
-			fault := []simserver.Fault{simserver.HangAfterCharge, simserver.HangBeforeCharge}[i%2]
+			fault := []simulator.Fault{simulator.HangAfterCharge, simulator.HangBeforeCharge}[i%2]
 			if err := a.killDuring(c, fault, waves[i]); err != nil {
 				return err
 			}
@@ -81,11 +81,11 @@ func killConnector(a *activity) error {
 }
 
 // killDuring kills the connector while the fault holds two purchases, and starts it again two seconds later.
-func (a *activity) killDuring(c *carrier, fault simserver.Fault, wave []*record.Order) error {
+func (a *activity) killDuring(c *carrier, fault simulator.Fault, wave []*record.Order) error {
 	// The incident begins here. If the account is still recovering from the previous kill, it sends the two purchases
 	// one at a time, and their timeouts keep it down until shortly before this kill.
 	began := time.Now()
-	if err := c.inject(a.ctx, simserver.Rule{Fault: fault, Count: 2}); err != nil {
+	if err := c.inject(a.ctx, simulator.Rule{Fault: fault, Count: 2}); err != nil {
 		return err
 	}
 	injected := time.Now()

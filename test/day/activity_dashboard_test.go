@@ -3,7 +3,7 @@ package day
 import (
 	"time"
 
-	"waybill/internal/platform/loop"
+	"waybill/internal/loop"
 	"waybill/test/day/record"
 )
 

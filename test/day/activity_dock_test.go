@@ -9,7 +9,7 @@ import (
 	"slices"
 	"time"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/day/record"
 )
 
@@ -29,10 +29,10 @@ func dock(a *activity) error {
 	if !a.handover {
 		return nil
 	}
-	if err := a.carriers[hub].changeFaults(a.ctx, func(f *simserver.Faults) {
-		f.Rules = []simserver.Rule{{Fault: simserver.MissingPieces, Count: 3}}
-		f.ManifestRules = []simserver.Rule{{Fault: simserver.ResetAfterCharge, Count: 1}}
-		f.TrackRules = []simserver.Rule{{Fault: simserver.ErrorBeforeCharge, Count: 1}}
+	if err := a.carriers[hub].changeFaults(a.ctx, func(f *simulator.Faults) {
+		f.Rules = []simulator.Rule{{Fault: simulator.MissingPieces, Count: 3}}
+		f.ManifestRules = []simulator.Rule{{Fault: simulator.ResetAfterCharge, Count: 1}}
+		f.TrackRules = []simulator.Rule{{Fault: simulator.ErrorBeforeCharge, Count: 1}}
 	}); err != nil {
 		return err
 	}

@@ -1,7 +1,7 @@
 package day
 
 import (
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/day/record"
 )
 
@@ -14,7 +14,7 @@ func doubt(a *activity) error {
 	}
 	wave := several(30, func() *record.Order { return parcel(shop) })
 	a.at(0.55, func() error {
-		if err := a.incident(rural, "unknown outcomes", simserver.ErrorBeforeCharge, 0.95); err != nil {
+		if err := a.incident(rural, "unknown outcomes", simulator.ErrorBeforeCharge, 0.95); err != nil {
 			return err
 		}
 		return a.placeBatches(wave)

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"waybill/carrier/sim/simserver"
-	"waybill/internal/platform/loop"
+	"waybill/internal/loop"
+	"waybill/simulator"
 	"waybill/test/day/record"
 )
 
@@ -19,7 +19,7 @@ func killWorker(a *activity) error {
 	first.Waits = true
 	a.at(0.1, func() error { return a.place(first) }) // It gives the dispatcher a price to reserve.
 	a.at(a.between(0.43, 0.46), func() error {
-		if err := c.inject(a.ctx, simserver.Rule{Fault: simserver.HangAfterCharge, Count: hanging}); err != nil {
+		if err := c.inject(a.ctx, simulator.Rule{Fault: simulator.HangAfterCharge, Count: hanging}); err != nil {
 			return err
 		}
 		if err := a.placeBatches(orders); err != nil {

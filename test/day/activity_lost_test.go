@@ -1,7 +1,7 @@
 package day
 
 import (
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 )
 
 // lostResponses drops some responses all day. At the account without keys and lookups, it loses two
@@ -9,13 +9,13 @@ import (
 func lostResponses(a *activity) error {
 	for _, fault := range []struct {
 		account string
-		rule    simserver.Rule
+		rule    simulator.Rule
 	}{
-		{postal, simserver.Rule{Fault: simserver.ResetAfterCharge, Probability: 0.02}},
-		{budget, simserver.Rule{Fault: simserver.ResetAfterCharge, Probability: 0.04}},
-		{courier, simserver.Rule{Fault: simserver.ErrorAfterCharge, Probability: 0.05}},
-		{freight, simserver.Rule{Fault: simserver.ResetAfterCharge, Count: 2}},
-		{freight, simserver.Rule{Fault: simserver.ResetBeforeCharge, Count: 1}},
+		{postal, simulator.Rule{Fault: simulator.ResetAfterCharge, Probability: 0.02}},
+		{budget, simulator.Rule{Fault: simulator.ResetAfterCharge, Probability: 0.04}},
+		{courier, simulator.Rule{Fault: simulator.ErrorAfterCharge, Probability: 0.05}},
+		{freight, simulator.Rule{Fault: simulator.ResetAfterCharge, Count: 2}},
+		{freight, simulator.Rule{Fault: simulator.ResetBeforeCharge, Count: 1}},
 	} {
 		if err := a.carriers[fault.account].inject(a.ctx, fault.rule); err != nil {
 			return err

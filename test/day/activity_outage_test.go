@@ -1,7 +1,7 @@
 package day
 
 import (
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/day/record"
 )
 
@@ -11,7 +11,7 @@ func outage(a *activity) error {
 	start := a.between(0.33, 0.36)
 	moving, staying := several(12, a.cheapestParcel), a.parcelsFor(2, marketplace, budget)
 	a.at(start, func() error {
-		if err := a.incident(budget, record.Outage, simserver.ErrorBeforeCharge, start+0.1); err != nil {
+		if err := a.incident(budget, record.Outage, simulator.ErrorBeforeCharge, start+0.1); err != nil {
 			return err
 		}
 		return a.placeBatches(append(moving, staying...))

@@ -9,8 +9,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"waybill/carrier/sim/simserver"
-	"waybill/internal/platform/loop"
+	"waybill/internal/loop"
+	"waybill/simulator"
 	"waybill/test/day/record"
 )
 
@@ -72,9 +72,9 @@ func (a *activity) spread(n int, from, to float64) []float64 {
 }
 
 // incident makes every purchase at an account fail from now until a time of day.
-func (a *activity) incident(account, name string, fault simserver.Fault, until float64) error {
+func (a *activity) incident(account, name string, fault simulator.Fault, until float64) error {
 	c, from := a.carriers[account], time.Now()
-	if err := c.inject(a.ctx, simserver.Rule{Fault: fault}); err != nil {
+	if err := c.inject(a.ctx, simulator.Rule{Fault: fault}); err != nil {
 		return err
 	}
 	a.at(until, func() error {

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"sync"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/day/record"
 )
 
@@ -33,9 +33,9 @@ type carrier struct {
 func (w *warehouse) startCarrier(ctx context.Context, a account) (*carrier, error) {
 	c := &carrier{w: w, Account: &record.Account{
 		Name: a.name, RequestsPerMinute: a.requestsPerMinute, SpendLimit: int64(scaled(a.spendLimit)), UnusedAfterSeconds: a.unusedAfter,
-		Blind: a.class == simserver.Blind,
+		Blind: a.class == simulator.Blind,
 	}}
-	p, err := w.start(ctx, a.name, *simulator,
+	p, err := w.start(ctx, a.name, *carriersim,
 		"--addr=127.0.0.1:0", "--ledger="+c.file("ledger"), "--request-log="+c.file("requests"),
 		"--mode="+string(a.class), "--latency="+a.latency.String(), "--latency-spread="+(a.latency/2).String(),
 		"--carrier="+a.name, "--account="+c.number(), fmt.Sprint("--seed=", w.day.Seed))
@@ -60,28 +60,28 @@ func (c *carrier) number() string {
 func (c *carrier) file(kind string) string { return filepath.Join(c.w.dir, c.Name+"-"+kind+".jsonl") }
 
 // inject adds a fault, which takes precedence over those already there.
-func (c *carrier) inject(ctx context.Context, rule simserver.Rule) error {
-	return c.changeRules(ctx, func(rules []simserver.Rule) []simserver.Rule { return slices.Insert(rules, 0, rule) })
+func (c *carrier) inject(ctx context.Context, rule simulator.Rule) error {
+	return c.changeRules(ctx, func(rules []simulator.Rule) []simulator.Rule { return slices.Insert(rules, 0, rule) })
 }
 
-func (c *carrier) remove(ctx context.Context, fault simserver.Fault) error {
-	return c.changeRules(ctx, func(rules []simserver.Rule) []simserver.Rule {
-		return slices.DeleteFunc(rules, func(r simserver.Rule) bool { return r.Fault == fault })
+func (c *carrier) remove(ctx context.Context, fault simulator.Fault) error {
+	return c.changeRules(ctx, func(rules []simulator.Rule) []simulator.Rule {
+		return slices.DeleteFunc(rules, func(r simulator.Rule) bool { return r.Fault == fault })
 	})
 }
 
 func (c *carrier) clear(ctx context.Context) error {
-	return c.changeRules(ctx, func([]simserver.Rule) []simserver.Rule { return nil })
+	return c.changeRules(ctx, func([]simulator.Rule) []simulator.Rule { return nil })
 }
 
-func (c *carrier) changeRules(ctx context.Context, change func([]simserver.Rule) []simserver.Rule) error {
-	return c.changeFaults(ctx, func(f *simserver.Faults) { f.Rules = change(f.Rules) })
+func (c *carrier) changeRules(ctx context.Context, change func([]simulator.Rule) []simulator.Rule) error {
+	return c.changeFaults(ctx, func(f *simulator.Faults) { f.Rules = change(f.Rules) })
 }
 
-func (c *carrier) changeFaults(ctx context.Context, change func(*simserver.Faults)) error {
+func (c *carrier) changeFaults(ctx context.Context, change func(*simulator.Faults)) error {
 	c.faults.Lock()
 	defer c.faults.Unlock()
-	var faults simserver.Faults
+	var faults simulator.Faults
 	if err := c.w.send(ctx, http.MethodGet, c.url+"/_sim/faults", nil, nil).decode(&faults); err != nil {
 		return err
 	}

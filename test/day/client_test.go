@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"waybill/internal/platform/loop"
+	"waybill/internal/loop"
 	"waybill/test/day/record"
 	"waybill/test/rig"
 )

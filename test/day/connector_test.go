@@ -13,7 +13,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/platform/daemon"
+	"waybill/internal/daemon"
 	"waybill/test/day/record"
 	"waybill/test/rig"
 )

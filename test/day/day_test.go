@@ -18,7 +18,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 
-	"waybill/internal/platform/loop"
+	"waybill/internal/loop"
 	"waybill/test"
 	"waybill/test/day/chart"
 	"waybill/test/day/promise"
@@ -26,11 +26,11 @@ import (
 )
 
 var (
-	length    = flag.Duration("day.length", 0, "length of the day, at least 1m; 0 skips it")
-	seedFlag  = flag.Uint64("day.seed", 0, "seed of the orders and faults; 0 takes one from the clock")
-	programs  = flag.String("day.bin", "../../bin", "directory of the api, worker and reconcile under test")
-	simulator = flag.String("day.simulator", "../../bin/carriersim", "the carrier simulator")
-	output    = flag.String("day.out", "../../run/day", "directory in which each seed gets a directory of results")
+	length     = flag.Duration("day.length", 0, "length of the day, at least 1m; 0 skips it")
+	seedFlag   = flag.Uint64("day.seed", 0, "seed of the orders and faults; 0 takes one from the clock")
+	programs   = flag.String("day.bin", "../../bin", "directory of the api, worker and reconcile under test")
+	carriersim = flag.String("day.simulator", "../../bin/carriersim", "the carrier simulator")
+	output     = flag.String("day.out", "../../run/day", "directory in which each seed gets a directory of results")
 )
 
 func TestMain(m *testing.M) { test.Main(m) }

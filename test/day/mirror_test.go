@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"waybill/internal/platform/loop"
+	"waybill/internal/loop"
 )
 
 // mirror is a copy of the callers' labels that is built only by polling, as the API guide describes.

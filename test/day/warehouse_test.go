@@ -13,8 +13,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
-	"waybill/internal/platform/daemon"
+	"waybill/internal/daemon"
+	"waybill/simulator"
 	"waybill/test/day/record"
 	"waybill/test/rig"
 	"waybill/test/testdb"
@@ -37,7 +37,7 @@ const (
 // account describes a carrier account. The spend limit is in cents per minute of the day.
 type account struct {
 	name              string
-	class             simserver.Mode
+	class             simulator.Mode
 	latency           time.Duration
 	requestsPerMinute int
 	spendLimit        int
@@ -46,16 +46,16 @@ type account struct {
 }
 
 var accounts = []account{
-	{name: postal, class: simserver.Keyed, latency: 100 * time.Millisecond, requestsPerMinute: 300},
-	{name: budget, class: simserver.Lookup, latency: 100 * time.Millisecond, requestsPerMinute: 300},
-	{name: courier, class: simserver.Keyed, latency: 50 * time.Millisecond},
-	{name: prepaid, class: simserver.Keyed, latency: 50 * time.Millisecond},
-	{name: capped, class: simserver.Keyed, latency: 500 * time.Millisecond, spendLimit: 8000},
-	{name: freight, class: simserver.Blind, latency: 50 * time.Millisecond},
-	{name: rural, class: simserver.Blind, latency: 50 * time.Millisecond},
-	{name: hub, class: simserver.Keyed, latency: 50 * time.Millisecond, requestsPerMinute: 600, unusedAfter: 15},
-	{name: acme, class: simserver.Lookup, latency: 50 * time.Millisecond, behindConnector: true},
-	{name: economy, class: simserver.Blind, latency: 50 * time.Millisecond},
+	{name: postal, class: simulator.Keyed, latency: 100 * time.Millisecond, requestsPerMinute: 300},
+	{name: budget, class: simulator.Lookup, latency: 100 * time.Millisecond, requestsPerMinute: 300},
+	{name: courier, class: simulator.Keyed, latency: 50 * time.Millisecond},
+	{name: prepaid, class: simulator.Keyed, latency: 50 * time.Millisecond},
+	{name: capped, class: simulator.Keyed, latency: 500 * time.Millisecond, spendLimit: 8000},
+	{name: freight, class: simulator.Blind, latency: 50 * time.Millisecond},
+	{name: rural, class: simulator.Blind, latency: 50 * time.Millisecond},
+	{name: hub, class: simulator.Keyed, latency: 50 * time.Millisecond, requestsPerMinute: 600, unusedAfter: 15},
+	{name: acme, class: simulator.Lookup, latency: 50 * time.Millisecond, behindConnector: true},
+	{name: economy, class: simulator.Blind, latency: 50 * time.Millisecond},
 }
 
 // The callers.
@@ -173,7 +173,7 @@ carriers:
 		default:
 			fmt.Fprintf(&b, ", kind: sim, base_url: %q", c.url)
 		}
-		if a.class != simserver.Blind {
+		if a.class != simulator.Blind {
 			b.WriteString(", lookup_processing: 3s")
 		}
 		if a.requestsPerMinute > 0 {

@@ -20,10 +20,10 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
-	"waybill/internal/operations/archive/archivetest"
-	"waybill/internal/platform/fault"
+	"waybill/internal/fault"
 	"waybill/migrations"
+	"waybill/simulator"
+	"waybill/storage/archive/archivetest"
 	"waybill/test/faultpoints"
 	"waybill/test/seaweed"
 )
@@ -40,7 +40,7 @@ type oldSite struct {
 // newOldSite buys labels, makes them old, and stores invoices for them. Its programs archive to location.
 func newOldSite(t *testing.T, location string, env ...string) *oldSite {
 	t.Helper()
-	h := &oldSite{stack: newStack(t, startCarrier(t, simserver.Faults{Mode: simserver.Keyed}, hooks{}), settings{class: simserver.Keyed, env: env})}
+	h := &oldSite{stack: newStack(t, startCarrier(t, simulator.Faults{Mode: simulator.Keyed}, hooks{}), settings{class: simulator.Keyed, env: env})}
 	h.startAPI()
 	worker := h.startWorker()
 	require.NoError(t, h.submitAll(1, archivedOrders+1))
@@ -117,7 +117,7 @@ func duckDB(t *testing.T, folder, sql string) [][]string {
 // replay, and no row is visible twice or both in Postgres and to an engine.
 func TestArchiverIsKilledAtEveryPoint(t *testing.T) {
 	t.Parallel()
-	points, err := faultpoints.InCode("../../internal/operations/archive")
+	points, err := faultpoints.InCode("../../storage/archive")
 	require.NoError(t, err)
 	require.Len(t, points, 7)
 	for _, point := range points {
@@ -186,7 +186,7 @@ func TestArchiveManual(t *testing.T) {
 	cmd, out := h.archive(nil, "run")
 	require.True(t, cmd.ProcessState.Success(), out)
 	require.Contains(t, out, "Archived 12 orders and 12 invoice lines.")
-	manual, err := fs.ReadFile(os.DirFS("../../internal/operations/archive"), "README.md")
+	manual, err := fs.ReadFile(os.DirFS("../../storage/archive"), "README.md")
 	require.NoError(t, err)
 	examples, _, _ := strings.Cut(string(manual), "## Trino")
 	var script string

@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/testdb"
 )
 
@@ -78,7 +78,7 @@ func gossip(next http.Handler) http.Handler {
 // job and no evidence, whatever went wrong.
 func TestNobodyTalks(t *testing.T) {
 	t.Parallel()
-	carrier := startCarrier(t, simserver.Faults{Rules: everyFault(1, 0.5)}, hooks{around: gossip})
+	carrier := startCarrier(t, simulator.Faults{Rules: everyFault(1, 0.5)}, hooks{around: gossip})
 	s := newStack(t, carrier, settings{
 		lease: shortLease, timeout: shortTimeout, env: []string{"WAYBILL_LOG_LEVEL=debug", neverPause},
 	})

@@ -13,7 +13,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"go.uber.org/zap"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/testfile"
 )
 
@@ -24,12 +24,12 @@ type carrierBox struct {
 	ledger string // the witness
 
 	// sim is nil if the carrier is a program.
-	sim *simserver.Server
+	sim *simulator.Server
 }
 
 // hooks are called by the carrier in the middle of a purchase.
 type hooks struct {
-	charged func(simserver.Entry)
+	charged func(simulator.Entry)
 	hangs   func()
 
 	// gate, if there is one, is where charges are held.
@@ -40,14 +40,14 @@ type hooks struct {
 }
 
 // startCarrier starts the carrier in this process.
-func startCarrier(t *testing.T, faults simserver.Faults, h hooks) *carrierBox {
+func startCarrier(t *testing.T, faults simulator.Faults, h hooks) *carrierBox {
 	t.Helper()
 	c := &carrierBox{t: t, ledger: filepath.Join(t.TempDir(), "ledger.jsonl")}
 	if h.gate != nil {
 		h.charged = h.gate.charged
 	}
 	var err error
-	c.sim, err = simserver.Open(simserver.Config{
+	c.sim, err = simulator.Open(simulator.Config{
 		LedgerPath: c.ledger,
 		Faults:     faults,
 		Seed:       1,
@@ -85,28 +85,28 @@ func startCarrierProgram(t *testing.T, args ...string) *carrierBox {
 }
 
 // charges reads the witness: every charge, by reference.
-func (c *carrierBox) charges() map[string][]simserver.Entry {
+func (c *carrierBox) charges() map[string][]simulator.Entry {
 	c.t.Helper()
-	return c.entries(simserver.Charge)
+	return c.entries(simulator.Charge)
 }
 
 // voids reads the labels that were voided, as charges does.
-func (c *carrierBox) voids() map[string][]simserver.Entry {
+func (c *carrierBox) voids() map[string][]simulator.Entry {
 	c.t.Helper()
-	return c.entries(simserver.Void)
+	return c.entries(simulator.Void)
 }
 
-func (c *carrierBox) entries(kind simserver.Kind) map[string][]simserver.Entry {
+func (c *carrierBox) entries(kind simulator.Kind) map[string][]simulator.Entry {
 	c.t.Helper()
 	content := testfile.Read(c.t, c.ledger)
-	entries := map[string][]simserver.Entry{}
+	entries := map[string][]simulator.Entry{}
 	for text := range strings.Lines(content) {
 		if !strings.HasSuffix(text, "\n") {
 			break // It is being written.
 		}
-		var e simserver.Entry
+		var e simulator.Entry
 		require.NoError(c.t, json.Unmarshal([]byte(text), &e))
-		require.Contains(c.t, []simserver.Kind{simserver.Charge, simserver.Void}, e.Kind)
+		require.Contains(c.t, []simulator.Kind{simulator.Charge, simulator.Void}, e.Kind)
 		if e.Kind == kind {
 			entries[e.Reference] = append(entries[e.Reference], e)
 		}
@@ -116,16 +116,16 @@ func (c *carrierBox) entries(kind simserver.Kind) map[string][]simserver.Entry {
 
 // gate holds the carrier's answers back after each charge, until it is opened.
 type gate struct {
-	reached chan simserver.Entry
+	reached chan simulator.Entry
 	opened  chan struct{}
 	once    sync.Once
 }
 
 func newGate() *gate {
-	return &gate{reached: make(chan simserver.Entry, 1024), opened: make(chan struct{})}
+	return &gate{reached: make(chan simulator.Entry, 1024), opened: make(chan struct{})}
 }
 
-func (g *gate) charged(e simserver.Entry) {
+func (g *gate) charged(e simulator.Entry) {
 	g.reached <- e
 	<-g.opened
 }

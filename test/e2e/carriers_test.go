@@ -11,7 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 )
 
 // realCarrier is a carrier of the world as the carrier in a box plays it.
@@ -19,7 +19,7 @@ type realCarrier struct {
 	kind string
 
 	// mode is what the carrier honours, and class what carriers.yaml says of that.
-	mode, class simserver.Mode
+	mode, class simulator.Mode
 
 	// path is where its routes lie; service is one that it knows, and other another one.
 	path, service, other string
@@ -31,48 +31,48 @@ type realCarrier struct {
 // realCarriers has every kind, and USPS twice: whether a key is honoured depends on the account.
 var realCarriers = map[string]realCarrier{
 	"usps": {
-		kind: "usps", mode: simserver.Lookup, class: simserver.Lookup, path: "",
+		kind: "usps", mode: simulator.Lookup, class: simulator.Lookup, path: "",
 		service: "USPS_GROUND_ADVANTAGE", other: "PRIORITY_MAIL",
 		entry: `class: keyed, key_window: 24h, key_margin: 1h, lookup_lag: 1ms, lookup_processing: %s, account: "1000405525", ` +
 			`options: {client_id: us, honours_key: true, crid: "12345678", mid: "123456789", manifest_mid: "987654321"}`,
 	},
 	"usps-older": {
-		kind: "usps", mode: simserver.Blind, class: simserver.Blind, path: "",
+		kind: "usps", mode: simulator.Blind, class: simulator.Blind, path: "",
 		service: "USPS_GROUND_ADVANTAGE", other: "PRIORITY_MAIL",
 		entry: `class: blind, account: "1000405526", options: {client_id: us, ` +
 			`crid: "12345678", mid: "123456789", manifest_mid: "987654321"}`,
 	},
 	"easyship": {
-		kind: "easyship", mode: simserver.Keyed, class: simserver.Keyed, path: "/easyship/2023-01",
+		kind: "easyship", mode: simulator.Keyed, class: simulator.Keyed, path: "/easyship/2023-01",
 		service: "ground", other: "express",
 		entry: `class: keyed, key_window: 24h, key_margin: 1h, lookup_processing: %s, account: CUS123456, ` +
 			`options: {services: {ground: c3e97b11-2842-44f1-84d1-afaa6b3f0a7c, express: d3e97b11-2842-44f1-84d1-afaa6b3f0a7d}, ` +
 			`contents: {description: Goods, category: fashion, value: "20.00"}}`,
 	},
 	"easypost": {
-		kind: "easypost", mode: simserver.Lookup, class: simserver.Lookup, path: "/easypost/v2",
+		kind: "easypost", mode: simulator.Lookup, class: simulator.Lookup, path: "/easypost/v2",
 		service: "GroundAdvantage", other: "Priority",
 		entry: `class: lookup, lookup_processing: %s, account: EP-1, options: {carrier: USPS, carrier_account: ca_simulated}`,
 	},
 	"shipengine": {
-		kind: "shipengine", mode: simserver.Lookup, class: simserver.Lookup, path: "/shipengine/v1",
+		kind: "shipengine", mode: simulator.Lookup, class: simulator.Lookup, path: "/shipengine/v1",
 		service: "usps_ground_advantage", other: "usps_priority_mail",
 		entry: `class: lookup, lookup_processing: %s, account: SE-1, options: {carrier_id: se-123456}`,
 	},
 	"ups": {
-		kind: "ups", mode: simserver.Blind, class: simserver.Blind, service: "03", other: "02",
+		kind: "ups", mode: simulator.Blind, class: simulator.Blind, service: "03", other: "02",
 		entry: `class: blind, account: A12345, options: {client_id: us}`,
 	},
 	"fedex": {
-		kind: "fedex", mode: simserver.Blind, class: simserver.Blind, path: "",
+		kind: "fedex", mode: simulator.Blind, class: simulator.Blind, path: "",
 		service: "FEDEX_GROUND", other: "FEDEX_2_DAY",
 		entry: `class: blind, account: "740561073", options: {client_id: us, pickup_type: USE_SCHEDULED_PICKUP}`,
 	},
 }
 
 // worldOf is the carrier that stands for its class where one must do.
-var worldOf = map[simserver.Mode]*realCarrier{
-	simserver.Keyed: easyshipByCourierID(), simserver.Lookup: new(realCarriers["easypost"]), simserver.Blind: new(realCarriers["fedex"]),
+var worldOf = map[simulator.Mode]*realCarrier{
+	simulator.Keyed: easyshipByCourierID(), simulator.Lookup: new(realCarriers["easypost"]), simulator.Blind: new(realCarriers["fedex"]),
 }
 
 // easyshipByCourierID names its services by their courier ids, so that orders can be compared with the ledger.
@@ -113,7 +113,7 @@ func TestRealCarriers(t *testing.T) {
 	var entries []string
 	for _, name := range names {
 		c := realCarriers[name]
-		boxes[name] = startCarrier(t, simserver.Faults{Mode: c.mode}, hooks{})
+		boxes[name] = startCarrier(t, simulator.Faults{Mode: c.mode}, hooks{})
 		entries = append(entries, c.yaml(name, boxes[name].url, time.Second))
 	}
 	s := newStack(t, nil, settings{
@@ -129,8 +129,8 @@ func TestRealCarriers(t *testing.T) {
 	}
 	round := 0
 	// buy orders a label of each carrier, which fails like that, and returns what became of it.
-	buy := func(fault simserver.Fault) map[string]intent {
-		if fault == simserver.HangAfterCharge { // Only this round needs the short timeout.
+	buy := func(fault simulator.Fault) map[string]intent {
+		if fault == simulator.HangAfterCharge { // Only this round needs the short timeout.
 			worker.terminate()
 			worker = s.startWorker()
 			defer func() {
@@ -142,7 +142,7 @@ func TestRealCarriers(t *testing.T) {
 		keys := map[string]string{}
 		for n, name := range names {
 			if fault != "" {
-				require.NoError(t, boxes[name].sim.SetFaults(simserver.Faults{Rules: []simserver.Rule{{Fault: fault, Count: 1}}}))
+				require.NoError(t, boxes[name].sim.SetFaults(simulator.Faults{Rules: []simulator.Rule{{Fault: fault, Count: 1}}}))
 			}
 			o := orderIn(round, n)
 			a, err := s.submit(t.Context(), o)
@@ -159,12 +159,12 @@ func TestRealCarriers(t *testing.T) {
 	}
 
 	sold := 0
-	for _, fault := range []simserver.Fault{
-		"", simserver.HangAfterCharge, simserver.ResetAfterCharge, simserver.Malformed, simserver.ErrorAfterCharge,
+	for _, fault := range []simulator.Fault{
+		"", simulator.HangAfterCharge, simulator.ResetAfterCharge, simulator.Malformed, simulator.ErrorAfterCharge,
 	} {
 		for name, i := range buy(fault) {
 			want := "purchased"
-			if fault != "" && realCarriers[name].class == simserver.Blind {
+			if fault != "" && realCarriers[name].class == simulator.Blind {
 				want = "in_doubt"
 			}
 			require.Equal(t, want, i.State, "%s: %s", name, fault)
@@ -182,7 +182,7 @@ func TestRealCarriers(t *testing.T) {
 	for name, box := range boxes {
 		charged[name] = len(box.charges())
 	}
-	for name, i := range buy(simserver.Refuse) {
+	for name, i := range buy(simulator.Refuse) {
 		require.Equal(t, "rejected", i.State, name)
 		require.Len(t, boxes[name].charges(), charged[name], name)
 	}

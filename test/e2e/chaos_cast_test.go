@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"time"
 
-	"waybill/internal/platform/daemon"
+	"waybill/internal/daemon"
 	"waybill/test/load"
 )
 

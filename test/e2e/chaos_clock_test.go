@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/pgrig"
 )
 
@@ -32,16 +32,16 @@ const (
 // two look-ups is taken off it: docs/operators/go-live.md does not promise anything then. So there are strokes back, from
 // which the clock is slewed to the right time as time daemons do it, and strokes forward within the slack. Slewing
 // half a minute would take two: TestClock has that leap.
-func leapsOf(class simserver.Mode) []time.Duration {
-	if class == simserver.Lookup {
+func leapsOf(class simulator.Mode) []time.Duration {
+	if class == simulator.Lookup {
 		return []time.Duration{-5 * time.Second, -time.Second, -slackMost, slackMost}
 	}
 	return append(append([]time.Duration{}, clockSteps...), clockLeaps...)
 }
 
 // shortLeapsOf are those whose echo is short.
-func shortLeapsOf(class simserver.Mode) []time.Duration {
-	if class == simserver.Lookup {
+func shortLeapsOf(class simulator.Mode) []time.Duration {
+	if class == simulator.Lookup {
 		return []time.Duration{-time.Second}
 	}
 	return []time.Duration{-5 * time.Second, 5 * time.Second}
@@ -55,7 +55,7 @@ func (n *nemesis) step(ctx context.Context, s stepOf) error {
 		return err
 	}
 	pause(ctx, s.lasts)
-	if n.class == simserver.Lookup && -s.clock > slackMost {
+	if n.class == simulator.Lookup && -s.clock > slackMost {
 		for off := s.clock; off < 0 && ctx.Err() == nil; off += slewBy {
 			if err := pgrig.SetClock(n.cluster, off); err != nil {
 				return err

@@ -11,13 +11,13 @@ import (
 	"strings"
 	"sync"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/history"
 	"waybill/test/rig"
 	"waybill/test/testdb"
@@ -278,7 +278,7 @@ func (c *chaos) checkStates(f *finding) {
 
 // charged is a line of the ledger, with what was ordered.
 type charged struct {
-	simserver.Entry
+	simulator.Entry
 
 	Order struct {
 		Service string `json:"service"`
@@ -301,7 +301,7 @@ func (c *chaos) checkLedger(f *finding) {
 	for text := range strings.Lines(content) {
 		var e charged
 		require.NoError(c.t, json.Unmarshal([]byte(text), &e))
-		if e.Kind != simserver.Charge {
+		if e.Kind != simulator.Charge {
 			continue
 		}
 		seen[e.Reference] = append(seen[e.Reference], e)
@@ -353,7 +353,7 @@ func timesOf(entries []charged) string {
 type purchase struct {
 	Msg       string          `json:"msg"`
 	Reference string          `json:"reference"`
-	Fault     simserver.Fault `json:"fault"`
+	Fault     simulator.Fault `json:"fault"`
 }
 
 // purchases reads the carrier's logs.
@@ -374,10 +374,10 @@ func (c *chaos) checkCalls(f *finding) {
 	open := map[string]bool{}
 	c.purchases(func(p purchase) {
 		f.purchases++
-		if c.class == simserver.Blind && open[p.Reference] {
+		if c.class == simulator.Blind && open[p.Reference] {
 			f.violations.add(2, "%s was sent to the blind carrier again after an unknown", p.Reference)
 		}
-		if p.Fault != simserver.RateLimited {
+		if p.Fault != simulator.RateLimited {
 			open[p.Reference] = true
 		}
 	})

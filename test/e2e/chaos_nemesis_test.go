@@ -10,9 +10,9 @@ import (
 	"syscall"
 	"time"
 
-	"waybill/carrier/sim/simserver"
-	"waybill/internal/platform/pgcluster"
-	"waybill/outbox"
+	"waybill/internal/pgcluster"
+	"waybill/outbox/accountstate"
+	"waybill/simulator"
 )
 
 const (
@@ -107,7 +107,7 @@ func (n *nemesis) skipBackoffs(ctx context.Context) {
 	for ; ctx.Err() == nil; pause(ctx, deedEvery) {
 		var account string
 		if n.db.QueryRow(ctx, `SELECT carrier FROM dispatch_accounts WHERE down`).Scan(&account) == nil {
-			_ = outbox.Accounts{DB: n.db}.Resume(ctx, account, "chaos", "skip the backoff") // Postgres may be restarting.
+			_ = accountstate.Store{DB: n.db}.Resume(ctx, account, "chaos", "skip the backoff") // Postgres may be restarting.
 		}
 	}
 }
@@ -133,22 +133,22 @@ func (n *nemesis) retryUndone(ctx context.Context) {
 }
 
 // leadsTo is the carrier fault that ends an intent in a state.
-var leadsTo = map[string]simserver.Fault{"rejected": simserver.Refuse, "in_doubt": simserver.ErrorBeforeCharge}
+var leadsTo = map[string]simulator.Fault{"rejected": simulator.Refuse, "in_doubt": simulator.ErrorBeforeCharge}
 
 // urge sees to what chance has left out so far: carrier faults, ends of intents, and a lease that a dead
 // worker holds.
 func (n *nemesis) urge(ctx context.Context) {
 	seen := n.look()
-	var rules []simserver.Rule
+	var rules []simulator.Rule
 	for _, fault := range n.share.faults {
 		if seen.faults[fault] == 0 {
-			rules = append(rules, simserver.Rule{Fault: fault, Probability: urgent, Count: 1})
+			rules = append(rules, simulator.Rule{Fault: fault, Probability: urgent, Count: 1})
 		}
 	}
 	for state, fault := range leadsTo {
 		// A refusal, for one, ends no intent that has a call open.
 		if slices.Contains(n.share.states, state) && seen.states[state] == 0 {
-			rules = append(rules, simserver.Rule{Fault: fault, Probability: urgent, Count: 1})
+			rules = append(rules, simulator.Rule{Fault: fault, Probability: urgent, Count: 1})
 		}
 	}
 	if len(rules) == 0 && n.share.takeover && seen.takeovers == 0 {
@@ -161,7 +161,7 @@ func (n *nemesis) urge(ctx context.Context) {
 // killInACall kills the workers while the carrier keeps them waiting.
 func (n *nemesis) killInACall(ctx context.Context) {
 	if time.Since(n.lastInACall) < takeoverTime ||
-		n.tellCarrier(ctx, []simserver.Rule{{Fault: simserver.HangAfterCharge, Probability: 1, Count: 4}}) != nil {
+		n.tellCarrier(ctx, []simulator.Rule{{Fault: simulator.HangAfterCharge, Probability: 1, Count: 4}}) != nil {
 		return
 	}
 	n.lastInACall = time.Now()
@@ -337,7 +337,7 @@ func (n *nemesis) spend(ctx context.Context, lasts time.Duration) (err error) {
 	before, _ := n.countIntents(ctx, `state = 'failed'`) // Unknown is none: then it goes on for as long as it may.
 	for ends := time.Now().Add(lasts); time.Now().Before(ends); pause(ctx, 200*time.Millisecond) {
 		// Again and again: the carrier may have been killed, and starts without.
-		_ = n.tellCarrier(ctx, []simserver.Rule{{Fault: simserver.RateLimited, Probability: 0.5}})
+		_ = n.tellCarrier(ctx, []simulator.Rule{{Fault: simulator.RateLimited, Probability: 0.5}})
 		// As whoever changes an intent does: under the lock of its key. Nothing it knows is lost.
 		_ = n.sql(ctx, fmt.Sprintf(`
 			WITH locked AS (

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 )
 
 // deed is one kind of thing that the nemesis does.
@@ -79,7 +79,7 @@ type stepOf struct {
 
 	toxic toxic         // of networkTrouble
 	clock time.Duration // of stepClock: how far the clock is off from now on
-	rules []simserver.Rule
+	rules []simulator.Rule
 }
 
 // Scaled time: a lease of 1.5 s stands for 30 s.
@@ -109,7 +109,7 @@ const (
 )
 
 // randomOf gives each use in each class random numbers of its own, all from one seed.
-func randomOf(seed uint64, class simserver.Mode, use uint64) *rand.Rand {
+func randomOf(seed uint64, class simulator.Mode, use uint64) *rand.Rand {
 	// Not a secret, and no class is missing.
 	return rand.New(rand.NewPCG(seed, uint64(slices.Index(classes, class))<<32|use))
 }
@@ -118,7 +118,7 @@ func randomOf(seed uint64, class simserver.Mode, use uint64) *rand.Rand {
 func faultInterval() time.Duration { return time.Duration(*chaosLoad) * deedEvery }
 
 // planOf lays down all that the nemesis does: the seed, the class, its share and the duration decide it.
-func planOf(seed uint64, class simserver.Mode, mine share, duration time.Duration) []stepOf {
+func planOf(seed uint64, class simulator.Mode, mine share, duration time.Duration) []stepOf {
 	random := randomOf(seed, class, forPlan)
 	var plan []stepOf
 	var toxics []toxic

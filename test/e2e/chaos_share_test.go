@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 )
 
 // share is what one run plays, and must have shown at its end. A run whose length was asked for shows
@@ -21,7 +21,7 @@ type share struct {
 	clocks []time.Duration
 
 	// What else must happen: carrier faults, ends of intents, a takeover, a key that is purged, a label that a lookup finds.
-	faults                []simserver.Fault
+	faults                []simulator.Fault
 	states                []string
 	takeover, late, found bool
 }
@@ -50,19 +50,19 @@ var (
 
 // wholeShare is everything that can happen to a class. Only a blind account's orders stay in doubt, because
 // repeats and lookups resolve all others.
-func wholeShare(class simserver.Mode) share {
+func wholeShare(class simulator.Mode) share {
 	s := share{
 		cycle: cycle, clocks: leapsOf(class), faults: allFaults(), states: []string{"purchased", "rejected", "failed"},
-		takeover: true, late: true, found: class == simserver.Lookup,
+		takeover: true, late: true, found: class == simulator.Lookup,
 	}
-	if class == simserver.Blind {
+	if class == simulator.Blind {
 		s.states = allStates
 	}
 	return s
 }
 
 // dealtShare is what a class plays in a short run: what all play, and a third of the rest.
-func dealtShare(seed uint64, class simserver.Mode) share {
+func dealtShare(seed uint64, class simulator.Mode) share {
 	random := randomOf(seed, classes[0], forDealing) // the same for all
 	seat := slices.Index(shuffled(random, classes), class)
 	s := share{short: true, cycle: map[deed]int{}, clocks: shortLeapsOf(class), states: []string{"purchased"}}
@@ -86,17 +86,17 @@ func dealtShare(seed uint64, class simserver.Mode) share {
 	if s.cycle[spendCalls] > 0 {
 		s.states = append(s.states, "failed")
 	}
-	if slices.Contains(s.faults, simserver.Refuse) {
+	if slices.Contains(s.faults, simulator.Refuse) {
 		s.states = append(s.states, "rejected")
 	}
-	if class == simserver.Blind { // Nobody else has to leave an intent in doubt.
+	if class == simulator.Blind { // Nobody else has to leave an intent in doubt.
 		s.states = append(s.states, "in_doubt")
 	}
 	return s
 }
 
-func allFaults() []simserver.Fault {
-	var faults []simserver.Fault
+func allFaults() []simulator.Fault {
+	var faults []simulator.Fault
 	for _, r := range everyFault(1, 1) {
 		faults = append(faults, r.Fault)
 	}
@@ -104,7 +104,7 @@ func allFaults() []simserver.Fault {
 }
 
 // rules are what the carrier is told.
-func (s share) rules() []simserver.Rule {
+func (s share) rules() []simulator.Rule {
 	rules := everyFault(ruleTimes, ruleProbability)
 	if !s.short {
 		return rules
@@ -140,7 +140,7 @@ func (s share) roundTime() time.Duration {
 func TestShares(t *testing.T) {
 	t.Parallel()
 	for seed := range uint64(40) {
-		deeds, faults, states := map[deed]bool{}, map[simserver.Fault]bool{}, map[string]bool{}
+		deeds, faults, states := map[deed]bool{}, map[simulator.Fault]bool{}, map[string]bool{}
 		kinds, ways := map[string]bool{}, map[string]bool{}
 		takeover, late := false, false
 		var plans [][]stepOf

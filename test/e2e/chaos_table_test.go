@@ -13,7 +13,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/rig"
 )
 
@@ -26,7 +26,7 @@ var laws = [11]string{
 
 // sights are what must have been seen of a run, apart from the deeds themselves.
 type sights struct {
-	faults    map[simserver.Fault]int
+	faults    map[simulator.Fault]int
 	states    map[string]int
 	takeovers int
 	late      int // intents whose key was purged, so that each repeat comes late
@@ -35,7 +35,7 @@ type sights struct {
 
 // look reads what has been seen so far: from the carrier's log, the tables and the workers' logs.
 func (c *chaos) look() sights {
-	s := sights{faults: map[simserver.Fault]int{}, states: map[string]int{}}
+	s := sights{faults: map[simulator.Fault]int{}, states: map[string]int{}}
 	c.purchases(func(p purchase) { s.faults[p.Fault]++ })
 	ctx, cancel := context.WithTimeout(c.t.Context(), 3*time.Second)
 	defer cancel()

@@ -18,9 +18,9 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
-	"waybill/internal/platform/pgcluster"
+	"waybill/internal/pgcluster"
 	"waybill/migrations"
+	"waybill/simulator"
 	"waybill/test/pgrig"
 	"waybill/test/rig"
 	"waybill/test/testdb"
@@ -84,7 +84,7 @@ func (c *chaos) again() string {
 // chaos is one run: the cast, the links between them, and what they all saw.
 type chaos struct {
 	t        *testing.T
-	class    simserver.Mode
+	class    simulator.Mode
 	world    *realCarrier // nil: the reference protocol
 	seed     uint64
 	duration time.Duration
@@ -119,7 +119,7 @@ type chaos struct {
 	spent []string
 }
 
-func newChaos(t *testing.T, class simserver.Mode, seed uint64, duration time.Duration, mine share) *chaos {
+func newChaos(t *testing.T, class simulator.Mode, seed uint64, duration time.Duration, mine share) *chaos {
 	t.Helper()
 	c := &chaos{
 		t: t, class: class, seed: seed, duration: duration, share: mine, dir: t.ArtifactDir(), began: time.Now(),
@@ -279,10 +279,10 @@ func (c *chaos) perform() {
 }
 
 // tellCarrier replaces the carrier's faults; without rules there are none.
-func (c *chaos) tellCarrier(ctx context.Context, rules []simserver.Rule) error {
+func (c *chaos) tellCarrier(ctx context.Context, rules []simulator.Rule) error {
 	ctx, cancel := context.WithTimeout(ctx, 3*time.Second)
 	defer cancel()
-	text, err := json.Marshal(simserver.Faults{LatencySpreadMS: 20, LateMS: int(chaosLate.Milliseconds()), Rules: rules})
+	text, err := json.Marshal(simulator.Faults{LatencySpreadMS: 20, LateMS: int(chaosLate.Milliseconds()), Rules: rules})
 	if err != nil {
 		return err
 	}

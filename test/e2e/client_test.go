@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"waybill/internal/platform/loop"
+	"waybill/internal/loop"
 )
 
 // order is one request as a caller makes it: the key and the body, the same on every repeat.

@@ -12,9 +12,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
-	"waybill/internal/platform/pgcluster"
+	"waybill/internal/pgcluster"
 	"waybill/migrations"
+	"waybill/simulator"
 	"waybill/test/pgrig"
 	"waybill/test/rig"
 	"waybill/test/testdb"
@@ -39,7 +39,7 @@ type clockStack struct {
 	held    chan chan struct{} // what the next purchase call waits for
 }
 
-func newClockStack(t *testing.T, class simserver.Mode, s settings) *clockStack {
+func newClockStack(t *testing.T, class simulator.Mode, s settings) *clockStack {
 	t.Helper()
 	cluster := pgrig.StartWithClock(t)
 	require.NoError(t, migrations.Migrate(t.Context(), cluster.URL("postgres")))
@@ -47,7 +47,7 @@ func newClockStack(t *testing.T, class simserver.Mode, s settings) *clockStack {
 		cluster: cluster,
 		reached: make(chan struct{}, 64), looked: make(chan struct{}, 64), held: make(chan chan struct{}, 1),
 	}
-	carrier := startCarrier(t, simserver.Faults{Mode: class}, hooks{around: func(inner http.Handler) http.Handler {
+	carrier := startCarrier(t, simulator.Faults{Mode: class}, hooks{around: func(inner http.Handler) http.Handler {
 		return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 			if strings.HasSuffix(r.URL.Path, "/rates") { // A quote is neither a purchase nor a lookup.
 				inner.ServeHTTP(w, r)
@@ -112,15 +112,15 @@ func await(t *testing.T, what string, event <-chan struct{}) {
 
 // awaitTakeover waits until another worker has acted on the order whose call is under way, as the class of the
 // carrier allows: by the same call again, by look-ups, by leaving it to a person.
-func (c *clockStack) awaitTakeover(class simserver.Mode) {
+func (c *clockStack) awaitTakeover(class simulator.Mode) {
 	c.t.Helper()
 	switch class {
-	case simserver.Keyed:
+	case simulator.Keyed:
 		await(c.t, "the second call", c.reached)
-	case simserver.Lookup:
+	case simulator.Lookup:
 		await(c.t, "the first look-up", c.looked)
 		await(c.t, "the second look-up", c.looked)
-	case simserver.Blind:
+	case simulator.Blind:
 		c.awaitCount(1, `SELECT count(*) FROM label_intents WHERE state = 'in_doubt' AND settled_by = 'person'`)
 	}
 }
@@ -155,7 +155,7 @@ func TestClock(t *testing.T) {
 				c.leap(clockLeap)
 				c.awaitTakeover(class)
 			})
-			if class == simserver.Lookup {
+			if class == simulator.Lookup {
 				return // Set back between two look-ups, the next one is half a minute away: safe, and slow.
 			}
 			during(func() { // What was written meanwhile lies in the future.
@@ -163,7 +163,7 @@ func TestClock(t *testing.T) {
 				c.awaitTakeover(class)
 				c.leap(-clockLeap)
 			})
-			if class == simserver.Keyed { // Nobody takes over, so that no class shows.
+			if class == simulator.Keyed { // Nobody takes over, so that no class shows.
 				during(func() { c.leap(-clockLeap) }) // The lease lasts for another half a minute. Nobody needs it.
 			}
 		})
@@ -188,7 +188,7 @@ func TestClockSetBackAfterADeath(t *testing.T) {
 			letGo() // The order of the dead is carried out.
 			c.startWorker()
 			want := ended{purchased: 1}
-			if class == simserver.Blind {
+			if class == simulator.Blind {
 				want = ended{inDoubt: 1}
 			}
 			require.Equal(t, want, requireTruth(c.stack))
@@ -204,7 +204,7 @@ func TestClockWrongWhileOrdering(t *testing.T) {
 	for _, offset := range []time.Duration{-clockLeap, clockLeap} {
 		t.Run(offset.String(), func(t *testing.T) {
 			t.Parallel()
-			c := newClockStack(t, simserver.Keyed, settings{})
+			c := newClockStack(t, simulator.Keyed, settings{})
 			c.startAPI()
 			c.leap(offset)
 			_, err := c.submit(t.Context(), orderOf(1))

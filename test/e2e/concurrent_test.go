@@ -9,7 +9,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 )
 
 // TestOneKeyAtOnce: however many send one key at once, to whichever API, it is one purchase; and all
@@ -89,7 +89,7 @@ func checkOneParcelAtOnce(t *testing.T, s *stack) {
 func TestAnotherBody(t *testing.T) {
 	t.Parallel()
 	hold := newGate()
-	s := newStack(t, startCarrier(t, simserver.Faults{}, hooks{gate: hold}), settings{})
+	s := newStack(t, startCarrier(t, simulator.Faults{}, hooks{gate: hold}), settings{})
 	s.startAll()
 	o := orderOf(1)
 	accepted, err := s.post(t.Context(), s.apis[0], o)

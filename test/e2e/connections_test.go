@@ -7,9 +7,9 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
-	"waybill/internal/platform/pgcluster"
+	"waybill/internal/pgcluster"
 	"waybill/migrations"
+	"waybill/simulator"
 	"waybill/test/rig"
 	"waybill/test/testdb"
 )
@@ -26,10 +26,10 @@ func TestConnectionsExhausted(t *testing.T) {
 	t.Cleanup(func() { require.NoError(t, c.Close()) })
 	require.NoError(t, migrations.Migrate(t.Context(), c.URL("postgres")))
 	charges := make(chan struct{}, 2*orders)
-	carrier := startCarrier(t, simserver.Faults{Mode: simserver.Lookup, LatencyMS: 5, LatencySpreadMS: 20},
-		hooks{charged: func(simserver.Entry) { charges <- struct{}{} }})
+	carrier := startCarrier(t, simulator.Faults{Mode: simulator.Lookup, LatencyMS: 5, LatencySpreadMS: 20},
+		hooks{charged: func(simulator.Entry) { charges <- struct{}{} }})
 	s := newStack(t, carrier, settings{
-		class: simserver.Lookup, processing: time.Second, database: c.URL("postgres"),
+		class: simulator.Lookup, processing: time.Second, database: c.URL("postgres"),
 		lease: 3 * time.Second, timeout: time.Second,
 	})
 	// Both the witness and the greedy have a connection before the service can take them all, which it does when it is slow.
@@ -75,8 +75,8 @@ func takeConnections(t *testing.T, databaseURL string) []*pgx.Conn {
 func TestLocksHeldBySomebodyElse(t *testing.T) {
 	t.Parallel()
 	const orders = 60
-	carrier := startCarrier(t, simserver.Faults{Mode: simserver.Lookup}, hooks{})
-	s := newStack(t, carrier, settings{class: simserver.Lookup, processing: time.Second, lease: takeoverLease, timeout: takeoverTimeout})
+	carrier := startCarrier(t, simulator.Faults{Mode: simulator.Lookup}, hooks{})
+	s := newStack(t, carrier, settings{class: simulator.Lookup, processing: time.Second, lease: takeoverLease, timeout: takeoverTimeout})
 	s.startAll()
 	require.NoError(t, s.submitAll(1, orders/2+1))
 

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tidwall/gjson"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 )
 
 // unreliableConnector puts the simulator behind a connector that a test can take down, or make declare something else.
@@ -63,7 +63,7 @@ func TestConnectorThatIsDownStopsNothingElse(t *testing.T) {
 	t.Parallel()
 	var u unreliableConnector
 	u.down.Store(true)
-	own, other := startCarrier(t, simserver.Faults{}, hooks{around: u.around}), startCarrier(t, simserver.Faults{}, hooks{})
+	own, other := startCarrier(t, simulator.Faults{}, hooks{around: u.around}), startCarrier(t, simulator.Faults{}, hooks{})
 	hanging := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { <-r.Context().Done() }))
 	t.Cleanup(hanging.Close)
 	s := newStack(t, other, settings{carriers: writeEntries(t, "sim",
@@ -111,8 +111,8 @@ func TestConnectorChangesItsDeclarationDuringACall(t *testing.T) {
 		narrower = `{"protocol_version": 1, "services": ["express"], "label_formats": ["zpl"], "class": "keyed", "key_window_seconds": 0}`
 	)
 	var u unreliableConnector
-	lost := simserver.Faults{Rules: []simserver.Rule{{Fault: simserver.ResetAfterCharge, Count: 1}}}
-	own := startCarrier(t, lost, hooks{around: u.around, charged: func(simserver.Entry) { u.declares.Store(new(blind)) }})
+	lost := simulator.Faults{Rules: []simulator.Rule{{Fault: simulator.ResetAfterCharge, Count: 1}}}
+	own := startCarrier(t, lost, hooks{around: u.around, charged: func(simulator.Entry) { u.declares.Store(new(blind)) }})
 	s := newStack(t, own, settings{carriers: writeEntries(t, "own",
 		fmt.Sprintf("{name: own, kind: http, base_url: %q, account: OWN-1, class: keyed}", own.url))})
 	s.startAPI()

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 )
 
 // Leases short enough to watch them end.
@@ -21,7 +21,7 @@ const (
 	takeoverTimeout = 4 * time.Second
 )
 
-var classes = []simserver.Mode{simserver.Keyed, simserver.Lookup, simserver.Blind}
+var classes = []simulator.Mode{simulator.Keyed, simulator.Lookup, simulator.Blind}
 
 // TestWorkerKilledInACall: a worker dies while its purchase is at the carrier, before or after the
 // charge. Another takes over, and does what the class of the carrier allows.
@@ -31,8 +31,8 @@ func TestWorkerKilledInACall(t *testing.T) {
 		t.Run(string(class), func(t *testing.T) {
 			t.Parallel()
 			hanging := make(chan struct{}, 2)
-			carrier := startCarrier(t, simserver.Faults{Mode: class, Rules: []simserver.Rule{
-				{Fault: simserver.HangBeforeCharge, Count: 1}, {Fault: simserver.HangAfterCharge, Count: 1},
+			carrier := startCarrier(t, simulator.Faults{Mode: class, Rules: []simulator.Rule{
+				{Fault: simulator.HangBeforeCharge, Count: 1}, {Fault: simulator.HangAfterCharge, Count: 1},
 			}}, hooks{hangs: func() { hanging <- struct{}{} }})
 			s := newStack(t, carrier, settings{
 				class: class, lease: takeoverLease, timeout: takeoverTimeout,
@@ -51,7 +51,7 @@ func TestWorkerKilledInACall(t *testing.T) {
 			s.startWorker()
 
 			want, charges := ended{purchased: 2}, 2
-			if class == simserver.Blind {
+			if class == simulator.Blind {
 				want, charges = ended{inDoubt: 2}, 1
 			}
 			require.Equal(t, want, requireTruth(s))
@@ -69,7 +69,7 @@ func TestFrozenWorker(t *testing.T) {
 			t.Parallel()
 			frozen := make(chan error, 1)
 			toFreeze := make(chan *process, 1)
-			carrier := startCarrier(t, simserver.Faults{Mode: class}, hooks{charged: func(simserver.Entry) {
+			carrier := startCarrier(t, simulator.Faults{Mode: class}, hooks{charged: func(simulator.Entry) {
 				select {
 				case p := <-toFreeze:
 					frozen <- p.freeze()
@@ -92,7 +92,7 @@ func TestFrozenWorker(t *testing.T) {
 					(SELECT count(*) FROM carrier_calls WHERE reason IN ('lost_lease', 'too_late')) +
 					(SELECT count(*) FROM labels WHERE learned_by = 'late_call')`)
 			got := requireTruth(s)
-			if class == simserver.Blind {
+			if class == simulator.Blind {
 				// The carrier's answer waits in the frozen worker's socket: thawed, it either reads
 				// it, which settles the doubt, or first sees that its time is up.
 				require.Contains(t, []ended{{purchased: 1}, {inDoubt: 1}}, got)
@@ -108,13 +108,13 @@ func TestFrozenWorker(t *testing.T) {
 // under way, and others take their place.
 func TestKilledUnderLoad(t *testing.T) {
 	t.Parallel()
-	for _, class := range []simserver.Mode{simserver.Keyed, simserver.Lookup} {
+	for _, class := range []simulator.Mode{simulator.Keyed, simulator.Lookup} {
 		t.Run(string(class), func(t *testing.T) {
 			t.Parallel()
 			const orders, every = 200, 50
 			charges := make(chan struct{}, 2*orders)
-			carrier := startCarrier(t, simserver.Faults{Mode: class, LatencyMS: 5, LatencySpreadMS: 40},
-				hooks{charged: func(simserver.Entry) { charges <- struct{}{} }})
+			carrier := startCarrier(t, simulator.Faults{Mode: class, LatencyMS: 5, LatencySpreadMS: 40},
+				hooks{charged: func(simulator.Entry) { charges <- struct{}{} }})
 			s := newStack(t, carrier, settings{class: class, lease: shortLease, timeout: shortTimeout})
 			apis := []*process{s.startAPI(), s.startAPI()}
 			workers := []*process{s.startWorker(), s.startWorker()}

@@ -6,13 +6,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
 	waybill "waybill/client"
+	"waybill/simulator"
 )
 
 func TestParcelsAreFollowedToTheDoor(t *testing.T) {
 	t.Parallel()
-	c := startCarrier(t, simserver.Faults{}, hooks{})
+	c := startCarrier(t, simulator.Faults{}, hooks{})
 	s := newStack(t, c, settings{carriers: writeEntries(t, "sim", fmt.Sprintf(
 		"{name: sim, kind: sim, base_url: %q, account: SIM-1, currency: USD, class: keyed, "+
 			"tracking: {daily_requests: 100000, first_check_after: 1s, delivery: true, auto_void_after: 72h}}", c.url))})

@@ -14,9 +14,9 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
-	"waybill/internal/platform/pgcluster"
+	"waybill/internal/pgcluster"
 	"waybill/migrations"
+	"waybill/simulator"
 	"waybill/test/pgrig"
 	"waybill/test/rig"
 	"waybill/test/testfile"
@@ -45,10 +45,10 @@ func breakUnderLoad(t *testing.T, c *pgcluster.Cluster, fail, mend func()) {
 	t.Helper()
 	const orders, before = 300, 60
 	charges := make(chan struct{}, 2*orders)
-	carrier := startCarrier(t, simserver.Faults{Mode: simserver.Lookup, LatencyMS: 10, LatencySpreadMS: 40},
-		hooks{charged: func(simserver.Entry) { charges <- struct{}{} }})
+	carrier := startCarrier(t, simulator.Faults{Mode: simulator.Lookup, LatencyMS: 10, LatencySpreadMS: 40},
+		hooks{charged: func(simulator.Entry) { charges <- struct{}{} }})
 	s := newStack(t, carrier, settings{
-		class: simserver.Lookup, processing: time.Second, database: c.URL("postgres"),
+		class: simulator.Lookup, processing: time.Second, database: c.URL("postgres"),
 		lease: 4 * time.Second, timeout: time.Second,
 		connections: 32, // The worker's default. With slow commits, leases would expire in the queue for two.
 	})

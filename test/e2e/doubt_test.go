@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/rig"
 	"waybill/test/testdb"
 )
@@ -63,8 +63,8 @@ func TestDoubtBudget(t *testing.T) {
 				if shipAnyway {
 					ups.entry += ", ship_anyway: {daily_limit_cents: 20000, after: 10s}"
 				}
-				box := startCarrier(t, simserver.Faults{SearchMiss: 1}, hooks{around: gateway.around})
-				other := startCarrier(t, simserver.Faults{Mode: spare.mode}, hooks{})
+				box := startCarrier(t, simulator.Faults{SearchMiss: 1}, hooks{around: gateway.around})
+				other := startCarrier(t, simulator.Faults{Mode: spare.mode}, hooks{})
 				s := newStack(t, box, settings{
 					carriers: writeEntries(t, "ups", ups.yaml("ups", box.url, time.Second), spare.yaml("spare", other.url, time.Second)),
 					env:      []string{"CARRIER_SECRET=s3cret", "WAYBILL_REVIEW_AFTER=1s"},
@@ -100,7 +100,7 @@ func TestDoubtBudget(t *testing.T) {
 					s.requireNoSecondLabel(box.charges(), other.charges())
 				}
 
-				require.NoError(t, box.sim.SetFaults(simserver.Faults{}))
+				require.NoError(t, box.sim.SetFaults(simulator.Faults{}))
 				rig.Await(t, "every lost label is delivered or void", func() bool {
 					s.exec(`UPDATE intent_searches SET next_at = now() WHERE next_at > now() + interval '2 seconds'`)
 					s.exec(`UPDATE risked_calls SET next_at = now() WHERE next_at > now() + interval '2 seconds'`)
@@ -126,7 +126,7 @@ func (s *stack) overAnHour(orders int, submit func(n int)) {
 	}
 }
 
-func (s *stack) requireNoSecondLabel(first, second map[string][]simserver.Entry) {
+func (s *stack) requireNoSecondLabel(first, second map[string][]simulator.Entry) {
 	s.t.Helper()
 	for _, i := range s.intents() {
 		require.LessOrEqual(s.t, len(first[i.Reference])+len(second[i.Reference]), 1, i.Key)

@@ -8,9 +8,9 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
-	"waybill/internal/platform/pgcluster"
+	"waybill/internal/pgcluster"
 	"waybill/migrations"
+	"waybill/simulator"
 	"waybill/test/pgrig"
 	"waybill/test/rig"
 	"waybill/test/testdb"
@@ -109,10 +109,10 @@ func TestFailoverWithSynchronousStandby(t *testing.T) {
 	r.configure(r.primary, `synchronous_standby_names = '`+pgrig.StandbyName+`'`)
 	r.awaitReplication(1, "sync")
 	charges := make(chan struct{}, 2*orders)
-	carrier := startCarrier(t, simserver.Faults{Mode: simserver.Lookup, LatencyMS: 20, LatencySpreadMS: 60},
-		hooks{charged: func(simserver.Entry) { charges <- struct{}{} }})
+	carrier := startCarrier(t, simulator.Faults{Mode: simulator.Lookup, LatencyMS: 20, LatencySpreadMS: 60},
+		hooks{charged: func(simulator.Entry) { charges <- struct{}{} }})
 	s := newStack(t, carrier, settings{
-		class: simserver.Lookup, processing: time.Second, database: r.url(),
+		class: simulator.Lookup, processing: time.Second, database: r.url(),
 		lease: 3 * time.Second, timeout: time.Second,
 	})
 	s.startAll()
@@ -135,7 +135,7 @@ func TestFailoverWithoutSynchronousStandby(t *testing.T) {
 	const orders = 20
 	r := startReplicated(t)
 	r.awaitReplication(1, "async")
-	carrier := startCarrier(t, simserver.Faults{}, hooks{})
+	carrier := startCarrier(t, simulator.Faults{}, hooks{})
 	s := newStack(t, carrier, settings{database: r.url()})
 	s.startAll()
 	require.NoError(t, s.submitAll(1, orders+1))

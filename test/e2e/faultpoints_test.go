@@ -16,8 +16,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
-	"waybill/internal/platform/fault"
+	"waybill/internal/fault"
+	"waybill/simulator"
 	"waybill/test/faultpoints"
 )
 
@@ -25,10 +25,10 @@ import (
 var buildTags = []string{"-tags", "faultinject"}
 
 // deaths is how a class's first call ends, so that the intent passes every point that the class has.
-var deaths = map[simserver.Mode]simserver.Fault{
-	simserver.Keyed:  simserver.ErrorAfterCharge,
-	simserver.Lookup: simserver.ErrorBeforeCharge,
-	simserver.Blind:  simserver.ErrorAfterCharge,
+var deaths = map[simulator.Mode]simulator.Fault{
+	simulator.Keyed:  simulator.ErrorAfterCharge,
+	simulator.Lookup: simulator.ErrorBeforeCharge,
+	simulator.Blind:  simulator.ErrorAfterCharge,
 }
 
 // TestEveryPointKillsTheProcess: a program that sends itself SIGKILL at a fault point loses nothing and
@@ -60,14 +60,14 @@ func TestEveryPointKillsTheProcess(t *testing.T) {
 // reaches tells whether a class gets to an event: only some look up, only some need a person, and those have
 // no label to change at first. This carrier gives documents with its labels, and a purchase is one call; for others,
 // package crash dies there.
-func reaches(class simserver.Mode, event string) bool {
+func reaches(class simulator.Mode, event string) bool {
 	switch event {
 	case "look_up", "record":
-		return class == simserver.Lookup
+		return class == simulator.Lookup
 	case "settle", "reconsider":
-		return class == simserver.Blind
+		return class == simulator.Blind
 	case "revise", "void":
-		return class != simserver.Blind
+		return class != simulator.Blind
 	case "archive": // TestArchiverIsKilledAtEveryPoint
 		return false
 	case "document", "link", "prepare", "cancel", "upload", "move", "search", "release",
@@ -78,10 +78,10 @@ func reaches(class simserver.Mode, event string) bool {
 	}
 }
 
-func dieAt(t *testing.T, class simserver.Mode, event, point string) {
+func dieAt(t *testing.T, class simulator.Mode, event, point string) {
 	t.Helper()
-	carrier := startCarrier(t, simserver.Faults{
-		Mode: class, Rules: []simserver.Rule{{Fault: deaths[class], Count: 1}},
+	carrier := startCarrier(t, simulator.Faults{
+		Mode: class, Rules: []simulator.Rule{{Fault: deaths[class], Count: 1}},
 	}, hooks{})
 	s := newStack(t, carrier, settings{
 		class: class, lease: shortLease, timeout: shortTimeout, processing: time.Second, env: []string{allowLoopback},
@@ -101,7 +101,7 @@ func dieAt(t *testing.T, class simserver.Mode, event, point string) {
 	}
 	got := requireTruth(s)
 	want := ended{purchased: 1}
-	if class == simserver.Blind && event != "settle" && event != "reconsider" {
+	if class == simulator.Blind && event != "settle" && event != "reconsider" {
 		want = ended{inDoubt: 1}
 	}
 	require.Equal(t, want, got)
@@ -207,8 +207,8 @@ func dieInReconsidering(s *stack, point string) {
 	require.NoError(s.t, err)
 	s.awaitSettled()
 	blind.Kill()
-	require.NoError(s.t, s.carrier.sim.SetFaults(simserver.Faults{Mode: simserver.Lookup}))
-	s.env = append(s.env, "WAYBILL_CARRIERS="+writeCarriers(s.t, s.carrier.url, simserver.Lookup, time.Second))
+	require.NoError(s.t, s.carrier.sim.SetFaults(simulator.Faults{Mode: simulator.Lookup}))
+	s.env = append(s.env, "WAYBILL_CARRIERS="+writeCarriers(s.t, s.carrier.url, simulator.Lookup, time.Second))
 	// The worker may die before it says that it is ready.
 	s.broken(point, 1, func() *process { return start(s.t, s.envOf("worker"), "worker") }).requireKilled()
 	s.startWorker()

@@ -8,23 +8,23 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/rig"
 )
 
 // everyFault is every way in which the carrier can fail, a few times each.
-func everyFault(times int, probability float64) []simserver.Rule {
-	var rules []simserver.Rule
-	for _, fault := range []simserver.Fault{
-		simserver.Refuse, simserver.RateLimited,
-		simserver.ErrorBeforeCharge, simserver.ErrorAfterCharge,
-		simserver.ResetBeforeCharge, simserver.ResetAfterCharge,
-		simserver.HangBeforeCharge, simserver.HangAfterCharge,
-		simserver.Malformed, simserver.Truncated,
-		simserver.WrongReference, simserver.NoTracking,
-		simserver.OverPrice, simserver.ChargeLate,
+func everyFault(times int, probability float64) []simulator.Rule {
+	var rules []simulator.Rule
+	for _, fault := range []simulator.Fault{
+		simulator.Refuse, simulator.RateLimited,
+		simulator.ErrorBeforeCharge, simulator.ErrorAfterCharge,
+		simulator.ResetBeforeCharge, simulator.ResetAfterCharge,
+		simulator.HangBeforeCharge, simulator.HangAfterCharge,
+		simulator.Malformed, simulator.Truncated,
+		simulator.WrongReference, simulator.NoTracking,
+		simulator.OverPrice, simulator.ChargeLate,
 	} {
-		rules = append(rules, simserver.Rule{Fault: fault, Probability: probability, Count: times})
+		rules = append(rules, simulator.Rule{Fault: fault, Probability: probability, Count: times})
 	}
 	return rules
 }
@@ -40,11 +40,11 @@ func TestEveryFault(t *testing.T) {
 		t.Run(string(class), func(t *testing.T) {
 			t.Parallel()
 			const times = 4
-			carrier := startCarrier(t, simserver.Faults{
+			carrier := startCarrier(t, simulator.Faults{
 				Mode: class, LatencyMS: 2, LatencySpreadMS: 10, LateMS: 500, Rules: everyFault(times, 0.05),
 			}, hooks{})
 			set := settings{class: class, lease: shortLease, timeout: shortTimeout}
-			if class == simserver.Blind {
+			if class == simulator.Blind {
 				// A call that takes long for no other reason than a busy machine would be in doubt too.
 				set.lease, set.timeout = 24*time.Second, 10*time.Second
 			}
@@ -59,7 +59,7 @@ func TestEveryFault(t *testing.T) {
 				require.NoError(t, s.submitAll(orders+1, orders+51))
 				orders += 50
 			}
-			if class == simserver.Blind {
+			if class == simulator.Blind {
 				// The last late charge may be still to come. Nine of the kinds charge for what stays
 				// in doubt; three of those that stay in doubt do not, and one is refused.
 				rig.Await(t, "all charges are made", func() bool {
@@ -70,7 +70,7 @@ func TestEveryFault(t *testing.T) {
 
 			require.Equal(t, orders, got.purchased+got.rejected+got.inDoubt, "nothing was given up")
 			charges := len(carrier.charges())
-			if class == simserver.Blind {
+			if class == simulator.Blind {
 				require.Equal(t, ended{purchased: orders - 13*times, rejected: 2 * times, inDoubt: 11 * times}, got)
 				require.Equal(t, orders-4*times, charges)
 				return
@@ -86,11 +86,11 @@ func TestEveryFault(t *testing.T) {
 }
 
 // faultsLeft asks the carrier which of its rules are not spent.
-func (s *stack) faultsLeft() []simserver.Rule {
+func (s *stack) faultsLeft() []simulator.Rule {
 	s.t.Helper()
 	a, err := s.do(s.t.Context(), http.MethodGet, s.carrier.url+"/_sim/faults", "")
 	require.NoError(s.t, err)
-	var faults simserver.Faults
+	var faults simulator.Faults
 	require.NoError(s.t, json.Unmarshal(a.body, &faults))
 	return faults.Rules
 }

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/rig"
 )
 
@@ -41,7 +41,7 @@ func TestExampleCallerKilled(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			f := newFulfilment(t, simserver.Faults{}, settings{}).withParcel()
+			f := newFulfilment(t, simulator.Faults{}, settings{}).withParcel()
 			kill(f)
 			require.True(t, f.holds(`SELECT packed_at IS NOT NULL FROM parcels`))
 			f.editAddress("street1", "9 Oak Avenue")
@@ -103,7 +103,7 @@ func TestExampleCallerOrdersNothingWithoutACommit(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			f := newFulfilment(t, simserver.Faults{}, settings{}).withParcel()
+			f := newFulfilment(t, simulator.Faults{}, settings{}).withParcel()
 			fail(f)
 			require.True(t, f.holds(`SELECT packed_at IS NULL FROM parcels`))
 			require.Empty(t, f.column(`SELECT kind FROM fulfilment_jobs.river_job`))
@@ -121,7 +121,7 @@ func TestExampleCallerOrdersNothingWithoutACommit(t *testing.T) {
 
 func TestExampleCallerRunsAJobTwiceAtOnce(t *testing.T) {
 	t.Parallel()
-	f := newFulfilment(t, simserver.Faults{}, settings{}).withParcel()
+	f := newFulfilment(t, simulator.Faults{}, settings{}).withParcel()
 	var waiting atomic.Int32
 	both := newGate()
 	f.interceptWith(func(w http.ResponseWriter, r *http.Request, forward func(string) answer) {

@@ -12,7 +12,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/testfile"
 )
 
@@ -31,7 +31,7 @@ func transactionsBlocks(t *testing.T, path, languages string) [][2]string {
 // TestTransactionsPageCommands runs each bash block, and compares its output with the text block that follows.
 func TestTransactionsPageCommands(t *testing.T) {
 	t.Parallel()
-	f := newFulfilment(t, simserver.Faults{}, settings{})
+	f := newFulfilment(t, simulator.Faults{}, settings{})
 	dir := t.TempDir()
 	require.NoError(t, os.Symlink(binaries, filepath.Join(dir, "run")))
 	var output []byte
@@ -64,7 +64,7 @@ func TestTransactionsPageSQL(t *testing.T) {
 	blocks := transactionsBlocks(t, "../../docs/integrators/clients.md", "sql")
 	require.Len(t, blocks, 4)
 	create, pack, claimSQL, store := blocks[0][1], blocks[1][1], blocks[2][1], blocks[3][1]
-	f := newFulfilment(t, simserver.Faults{}, settings{}).withParcel()
+	f := newFulfilment(t, simulator.Faults{}, settings{}).withParcel()
 
 	type claimed struct {
 		id    int64

@@ -10,12 +10,12 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/rig"
 )
 
-func onePurchase(fault simserver.Fault) simserver.Faults {
-	return simserver.Faults{Rules: []simserver.Rule{{Fault: fault, Count: 1}}}
+func onePurchase(fault simulator.Fault) simulator.Faults {
+	return simulator.Faults{Rules: []simulator.Rule{{Fault: fault, Count: 1}}}
 }
 
 // TestExampleCallerWaitsForAResult allows the job one attempt, so a result that used it up would discard the job.
@@ -34,7 +34,7 @@ func TestExampleCallerWaitsForAResult(t *testing.T) {
 
 	t.Run("Pending", func(t *testing.T) {
 		t.Parallel()
-		f := newFulfilment(t, simserver.Faults{}, settings{}).withParcel()
+		f := newFulfilment(t, simulator.Faults{}, settings{}).withParcel()
 		for _, p := range f.waybill.programs {
 			if p.Name == "worker" {
 				p.terminate()
@@ -48,9 +48,9 @@ func TestExampleCallerWaitsForAResult(t *testing.T) {
 
 	t.Run("InDoubt", func(t *testing.T) {
 		t.Parallel()
-		faults := onePurchase(simserver.ResetAfterCharge)
-		faults.Mode = simserver.Blind
-		f := newFulfilment(t, faults, settings{class: simserver.Blind}).withParcel()
+		faults := onePurchase(simulator.ResetAfterCharge)
+		faults.Mode = simulator.Blind
+		f := newFulfilment(t, faults, settings{class: simulator.Blind}).withParcel()
 		begin(f, "purchase_in_doubt")
 		f.waybill.awaitSettled()
 		intent := f.waybill.intents()["label:example/3001:1:v1"]
@@ -68,7 +68,7 @@ func TestExampleCallerWaitsForAResult(t *testing.T) {
 // TestExampleCallerCorrectsAndReprints takes one parcel through an invalid order, rejections and reprints.
 func TestExampleCallerCorrectsAndReprints(t *testing.T) {
 	t.Parallel()
-	f := newFulfilment(t, simserver.Faults{}, settings{}).withParcel()
+	f := newFulfilment(t, simulator.Faults{}, settings{}).withParcel()
 	f.run("setup")
 	f.requireFailure("order 3001 has no parcel 7", "pack", "3001", "7")
 	f.requireFailure(`"x" is not a positive integer`, "pack", "3001", "x")
@@ -88,7 +88,7 @@ func TestExampleCallerCorrectsAndReprints(t *testing.T) {
 	request("pack", "3001", "1")
 	first := f.charged()[0]
 
-	require.NoError(t, f.waybill.carrier.sim.SetFaults(onePurchase(simserver.Refuse)))
+	require.NoError(t, f.waybill.carrier.sim.SetFaults(onePurchase(simulator.Refuse)))
 	request("reprint", "3001", "1", "2")
 	f.editAddress("street1", "9 Oak Avenue")
 	request("reprint", "3001", "1", "3")
@@ -105,7 +105,7 @@ func TestExampleCallerCorrectsAndReprints(t *testing.T) {
 
 func TestExampleCallerRecordsAConflict(t *testing.T) {
 	t.Parallel()
-	f := newFulfilment(t, simserver.Faults{}, settings{}).withParcel()
+	f := newFulfilment(t, simulator.Faults{}, settings{}).withParcel()
 	f.run("pack", "3001", "1")
 	other := strings.Replace(f.column(`SELECT body::text FROM label_requests`)[0], "12 Elm Street", "9 Oak Avenue", 1)
 	got, err := f.post(t.Context(), sentOrder{key: "another-program", body: other}, "wait=30")

@@ -15,7 +15,7 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/rig"
 	"waybill/test/testdb"
 )
@@ -43,7 +43,7 @@ type interceptor func(w http.ResponseWriter, r *http.Request, forward func(prefe
 type sentOrder struct{ key, body string }
 
 // newFulfilment starts Waybill's API and worker, and gives the example an empty database.
-func newFulfilment(t *testing.T, faults simserver.Faults, s settings) *fulfilment {
+func newFulfilment(t *testing.T, faults simulator.Faults, s settings) *fulfilment {
 	t.Helper()
 	require.NoError(t, buildFulfilment())
 	database := testdb.Empty(t)

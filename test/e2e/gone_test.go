@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 )
 
 // rawClient is a client that can hang up in the middle of a word.
@@ -83,7 +83,7 @@ func TestClientGone(t *testing.T) {
 	expect := []string{"Expect: 100-continue"}
 	hold := newGate()
 	// The carrier holds all orders until the last client is gone.
-	s := newStack(t, startCarrier(t, simserver.Faults{}, hooks{gate: hold}), settings{lease: time.Minute, timeout: 50 * time.Second})
+	s := newStack(t, startCarrier(t, simulator.Faults{}, hooks{gate: hold}), settings{lease: time.Minute, timeout: 50 * time.Second})
 	api := s.startAPI()
 	s.startWorker()
 	clients := []struct {

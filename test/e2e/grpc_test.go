@@ -21,8 +21,8 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protojson"
 
-	"waybill/carrier/sim/simserver"
-	"waybill/internal/transport/grpcapi/waybillv1"
+	"waybill/app/grpcapi/waybillv1"
+	"waybill/simulator"
 	"waybill/test/rig"
 	"waybill/test/testfile"
 )
@@ -59,7 +59,7 @@ type grpcClient struct {
 	ctx   context.Context //nolint:containedctx // It carries the API key.
 }
 
-func newGRPCStack(t *testing.T, faults simserver.Faults, h hooks) (*stack, *grpcClient, *process) {
+func newGRPCStack(t *testing.T, faults simulator.Faults, h hooks) (*stack, *grpcClient, *process) {
 	t.Helper()
 	s := newStack(t, startCarrier(t, faults, h), settings{env: []string{"WAYBILL_GRPC_ADDR=127.0.0.1:0"}})
 	config := testfile.Read(t, "../../proto/waybill/v1/service_config.json")
@@ -95,7 +95,7 @@ func TestGRPCRetriesBuyOnceWhileTheAPIIsKilled(t *testing.T) {
 	t.Parallel()
 	const orders, kills = 10, 3
 	var charges atomic.Int64
-	s, client, api := newGRPCStack(t, simserver.Faults{LatencyMS: 1000}, hooks{charged: func(simserver.Entry) { charges.Add(1) }})
+	s, client, api := newGRPCStack(t, simulator.Faults{LatencyMS: 1000}, hooks{charged: func(simulator.Entry) { charges.Add(1) }})
 	labels := make([]*waybillv1.Label, orders*kills)
 	var callers errgroup.Group
 	for round := range kills {
@@ -126,7 +126,7 @@ func TestGRPCRetriesBuyOnceWhileTheAPIIsKilled(t *testing.T) {
 
 func TestGRPCWithoutFaults(t *testing.T) {
 	t.Parallel()
-	s, client, _ := newGRPCStack(t, simserver.Faults{}, hooks{})
+	s, client, _ := newGRPCStack(t, simulator.Faults{}, hooks{})
 	checkBatchWaitsForEachResult(t, s, client)
 	followLabelToItsVoid(t, s, client)
 }

@@ -16,8 +16,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 
-	"waybill/carrier/sim/simserver"
 	"waybill/migrations"
+	"waybill/simulator"
 	"waybill/test/patroni"
 )
 
@@ -77,10 +77,10 @@ func startHA(ctx context.Context, t *testing.T) *haRun {
 	})
 	awaitHealthy(ctx, t, cluster)
 	require.NoError(t, migrations.Migrate(ctx, cluster.URL()))
-	carrier := startCarrier(t, simserver.Faults{Mode: simserver.Lookup, LatencyMS: 200, LatencySpreadMS: 200}, hooks{})
+	carrier := startCarrier(t, simulator.Faults{Mode: simulator.Lookup, LatencyMS: 200, LatencySpreadMS: 200}, hooks{})
 	s := newStack(t, carrier, settings{
 		lease: 4 * time.Second, timeout: 2 * time.Second, // A failover interrupts calls.
-		class: simserver.Lookup, database: cluster.URL() + "&target_session_attrs=read-write&connect_timeout=3",
+		class: simulator.Lookup, database: cluster.URL() + "&target_session_attrs=read-write&connect_timeout=3",
 		env: []string{"DATABASE_URL=" + cluster.URL() + "&pool_max_conns=3"}, // The programs use their defaults.
 	})
 	s.startAll()

@@ -8,8 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
 	waybill "waybill/client"
+	"waybill/simulator"
 )
 
 // buyThree starts the programs and buys three labels from the default account.
@@ -31,8 +31,8 @@ func buyThree(s *stack, service, shipDate string) (*waybill.Client, []waybill.Bo
 }
 
 // losingFirstManifest makes the carrier create the first manifest and then reset the connection.
-func losingFirstManifest() simserver.Faults {
-	return simserver.Faults{ManifestRules: []simserver.Rule{{Fault: simserver.ResetAfterCharge, Count: 1}}}
+func losingFirstManifest() simulator.Faults {
+	return simulator.Faults{ManifestRules: []simulator.Rule{{Fault: simulator.ResetAfterCharge, Count: 1}}}
 }
 
 func TestManifestAfterALostResponse(t *testing.T) {
@@ -75,7 +75,7 @@ func TestManifestAfterALostResponse(t *testing.T) {
 
 func TestUnusedLabelsAreFoundAndVoided(t *testing.T) {
 	t.Parallel()
-	c := startCarrier(t, simserver.Faults{}, hooks{})
+	c := startCarrier(t, simulator.Faults{}, hooks{})
 	s := newStack(t, c, settings{carriers: writeEntries(t, "sim", fmt.Sprintf(
 		"{name: sim, kind: sim, base_url: %q, account: SIM-1, currency: USD, class: keyed, tracking: {daily_requests: 1000, first_check_after: 1s}}", c.url))})
 	client, labels := buyThree(s, "ground", "")

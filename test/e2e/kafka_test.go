@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/kafkarig"
 	"waybill/test/rig"
 	"waybill/test/testdb"
@@ -17,7 +17,7 @@ const countDelivered = `SELECT count(*) FROM webhook_deliveries WHERE state = 'd
 // newKafkaStack returns a stack with an API and a Kafka endpoint, and the endpoint's id.
 func newKafkaStack(t *testing.T, topic kafkarig.Topic) (*stack, string) {
 	t.Helper()
-	s := newStack(t, startCarrier(t, simserver.Faults{}, hooks{}), settings{})
+	s := newStack(t, startCarrier(t, simulator.Faults{}, hooks{}), settings{})
 	require.Empty(t, s.operate("webhooks", "create", "--caller", "fulfilment", "--kafka-topic", topic.Name), "there is no secret")
 	s.startAPI()
 	return s, strings.Fields(strings.Split(s.operate("webhooks", "list"), "\n")[1])[0]

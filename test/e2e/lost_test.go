@@ -16,7 +16,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/rig"
 )
 
@@ -91,14 +91,14 @@ func loseResponses(t *testing.T, losses int, reviewAfter time.Duration) {
 	t.Helper()
 	for name, tt := range map[string]struct {
 		carrier realCarrier
-		faults  simserver.Faults
+		faults  simulator.Faults
 	}{
-		"USPSHonoursTheKey":  {realCarriers["usps"], simserver.Faults{Mode: simserver.Keyed}},
-		"USPSIgnoresTheKey":  {realCarriers["usps"], simserver.Faults{Mode: simserver.Lookup}},
-		"UPS":                {realCarriers["ups"], simserver.Faults{}},
-		"UPSMissesFalsely":   {realCarriers["ups"], simserver.Faults{SearchMiss: 0.9}},
-		"FedEx":              {replacingFedEx(), simserver.Faults{}},
-		"FedExMissesFalsely": {replacingFedEx(), simserver.Faults{SearchMiss: 0.9}},
+		"USPSHonoursTheKey":  {realCarriers["usps"], simulator.Faults{Mode: simulator.Keyed}},
+		"USPSIgnoresTheKey":  {realCarriers["usps"], simulator.Faults{Mode: simulator.Lookup}},
+		"UPS":                {realCarriers["ups"], simulator.Faults{}},
+		"UPSMissesFalsely":   {realCarriers["ups"], simulator.Faults{SearchMiss: 0.9}},
+		"FedEx":              {replacingFedEx(), simulator.Faults{}},
+		"FedExMissesFalsely": {replacingFedEx(), simulator.Faults{SearchMiss: 0.9}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -179,12 +179,12 @@ func (s *stack) awaitingReview(g *lossyGateway) (sold []string, unsold int) {
 }
 
 // live returns the labels in the ledger that are not void, by reference.
-func (c *carrierBox) live() map[string][]simserver.Entry {
+func (c *carrierBox) live() map[string][]simulator.Entry {
 	c.t.Helper()
 	voids, charges := c.voids(), c.charges()
 	for reference, labels := range charges {
-		charges[reference] = slices.DeleteFunc(labels, func(l simserver.Entry) bool {
-			return slices.ContainsFunc(voids[reference], func(v simserver.Entry) bool { return v.LabelID == l.LabelID })
+		charges[reference] = slices.DeleteFunc(labels, func(l simulator.Entry) bool {
+			return slices.ContainsFunc(voids[reference], func(v simulator.Entry) bool { return v.LabelID == l.LabelID })
 		})
 	}
 	return charges

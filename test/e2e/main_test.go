@@ -40,7 +40,7 @@ func buildPrograms() (err error) {
 	if binaries, err = filepath.Abs("../../bin/e2e" + strings.Join(buildFlags(), "")); err != nil {
 		return err
 	}
-	return build(binaries+"/", "./cmd/api", "./cmd/worker", "./cmd/carriersim", "./client/example", "./webhook/kafkaconsumer")
+	return build(binaries+"/", "./cmd/api", "./cmd/worker", "./cmd/carriersim", "./client/example", "./examples/kafkaconsumer")
 }
 
 // buildFlags builds the programs as the tests themselves were built.

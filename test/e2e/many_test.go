@@ -7,7 +7,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 )
 
 // TestManyOfEverything: two APIs, two workers and their sweepers at once. Keys expire and are purged
@@ -17,7 +17,7 @@ func TestManyOfEverything(t *testing.T) {
 	t.Parallel()
 	const orders, held = 300, 20
 	hold := newGate()
-	s := newStack(t, startCarrier(t, simserver.Faults{}, hooks{charged: func(e simserver.Entry) {
+	s := newStack(t, startCarrier(t, simulator.Faults{}, hooks{charged: func(e simulator.Entry) {
 		if e.Seq > orders-held {
 			hold.charged(e) // The last ones stay at the carrier while the others are purged.
 		}
@@ -72,7 +72,7 @@ func TestJobsEmptied(t *testing.T) {
 	t.Parallel()
 	const orders, held = 200, 30
 	hold := newGate()
-	carrier := startCarrier(t, simserver.Faults{}, hooks{gate: hold})
+	carrier := startCarrier(t, simulator.Faults{}, hooks{gate: hold})
 	s := newStack(t, carrier, settings{lease: takeoverLease, timeout: takeoverTimeout, env: []string{"WAYBILL_MAX_WORKERS=30"}})
 	s.warm()
 	s.startAPI()

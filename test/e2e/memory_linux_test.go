@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"google.golang.org/protobuf/encoding/protowire"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/testfile"
 )
 
@@ -98,7 +98,7 @@ func (f flood) run(t *testing.T, maxPeakMB int) {
 	if raceEnabled {
 		t.Skip("the race detector multiplies a program's memory")
 	}
-	s := newStack(t, startCarrier(t, simserver.Faults{}, hooks{}), settings{env: []string{"WAYBILL_GRPC_ADDR=127.0.0.1:0", "WAYBILL_CALLER_RATE=100000"}})
+	s := newStack(t, startCarrier(t, simulator.Faults{}, hooks{}), settings{env: []string{"WAYBILL_GRPC_ADDR=127.0.0.1:0", "WAYBILL_CALLER_RATE=100000"}})
 	api := s.startAPI()
 	url, transport := api.URL, new(http.Transport)
 	defer transport.CloseIdleConnections()

@@ -9,15 +9,15 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/minio/minio-go/v7"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/carrier/sim/simserver"
-	"waybill/document"
-	"waybill/document/s3"
+	"waybill/simulator"
+	"waybill/storage/document"
+	"waybill/storage/document/s3"
 	"waybill/test/seaweed"
 	"waybill/test/testdb"
 )
@@ -37,7 +37,7 @@ func TestObjectStorage(t *testing.T) {
 		require.NoError(t, err)
 		return keys
 	}
-	s := newStack(t, startCarrier(t, simserver.Faults{Mode: simserver.Keyed}, hooks{}), settings{class: simserver.Keyed})
+	s := newStack(t, startCarrier(t, simulator.Faults{Mode: simulator.Keyed}, hooks{}), settings{class: simulator.Keyed})
 	download := func(order int) answer {
 		id := testdb.Value[string](t, s.db, `SELECT label_id::text FROM labels WHERE order_id = $1`, order)
 		a, err := s.do(t.Context(), "GET", s.api().URL+"/v1/labels/"+id+"/document", "")
@@ -103,7 +103,7 @@ func TestObjectStorageChange(t *testing.T) {
 		}
 		return keys
 	}
-	s := newStack(t, startCarrier(t, simserver.Faults{Mode: simserver.Keyed}, hooks{}), settings{class: simserver.Keyed})
+	s := newStack(t, startCarrier(t, simulator.Faults{Mode: simulator.Keyed}, hooks{}), settings{class: simulator.Keyed})
 	s.restrict()
 	base := s.env
 	configure := func(store string, credentials ...string) {
@@ -173,7 +173,7 @@ func TestObjectStorageInUse(t *testing.T) {
 		"WAYBILL_DOCUMENT_STORE": location, "AWS_ACCESS_KEY_ID": seaweed.AccessKey, "AWS_SECRET_ACCESS_KEY": seaweed.SecretKey,
 	}
 	install := func(state string) *stack {
-		s := newStack(t, startCarrier(t, simserver.Faults{Mode: simserver.Keyed}, hooks{}), settings{class: simserver.Keyed})
+		s := newStack(t, startCarrier(t, simulator.Faults{Mode: simulator.Keyed}, hooks{}), settings{class: simulator.Keyed})
 		for name, value := range env {
 			s.env = append(s.env, name+"="+value)
 		}

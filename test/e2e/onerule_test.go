@@ -17,13 +17,13 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/testfile"
 )
 
 // clientTrial is one order of the manual's client, at an account of its own.
 type clientTrial struct {
-	fault simserver.Fault
+	fault simulator.Fault
 
 	// dialect names one of [realCarriers], unless the reference protocol has the fault.
 	dialect string
@@ -37,17 +37,17 @@ type clientTrial struct {
 
 func clientTrials() []clientTrial {
 	trials := []clientTrial{
-		{fault: simserver.OutOfFunds},
-		{fault: simserver.AccountRefused},
-		{fault: simserver.UpstreamOutage},
-		{fault: simserver.MissingPieces},
-		{fault: simserver.RefuseGeneric, refused: true},
-		{fault: simserver.UnexplainedOutage, dialect: "easypost"},
-		{fault: simserver.PaidButFailed, dialect: "easyship", refused: true},
+		{fault: simulator.OutOfFunds},
+		{fault: simulator.AccountRefused},
+		{fault: simulator.UpstreamOutage},
+		{fault: simulator.MissingPieces},
+		{fault: simulator.RefuseGeneric, refused: true},
+		{fault: simulator.UnexplainedOutage, dialect: "easypost"},
+		{fault: simulator.PaidButFailed, dialect: "easyship", refused: true},
 		{dialect: "easypost", slowFile: true},
 	}
 	for _, rule := range everyFault(1, 1) {
-		trials = append(trials, clientTrial{fault: rule.Fault, refused: rule.Fault == simserver.Refuse})
+		trials = append(trials, clientTrial{fault: rule.Fault, refused: rule.Fault == simulator.Refuse})
 	}
 	return trials
 }
@@ -60,10 +60,10 @@ func TestTheManualsClientOutlastsEveryFault(t *testing.T) {
 	var entries []string
 	var boxes []*carrierBox
 	for n, trial := range trials {
-		account := cmp.Or(realCarriers[trial.dialect], realCarrier{mode: simserver.Keyed})
-		faults := simserver.Faults{Mode: account.mode, LateMS: 500}
+		account := cmp.Or(realCarriers[trial.dialect], realCarrier{mode: simulator.Keyed})
+		faults := simulator.Faults{Mode: account.mode, LateMS: 500}
 		if trial.fault != "" {
-			faults.Rules = []simserver.Rule{{Fault: trial.fault, Count: 1}}
+			faults.Rules = []simulator.Rule{{Fault: trial.fault, Count: 1}}
 		}
 		box := startCarrier(t, faults, hooks{around: func(next http.Handler) http.Handler {
 			return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

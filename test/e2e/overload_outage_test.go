@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/load"
 	"waybill/test/testfile"
 )
@@ -70,7 +70,7 @@ func densest(calls []time.Time) int {
 func (o *overload) outage() {
 	o.t.Helper()
 	p := &phone{}
-	carrier := startCarrier(o.t, simserver.Faults{LatencyMS: 10}, hooks{around: p.around})
+	carrier := startCarrier(o.t, simulator.Faults{LatencyMS: 10}, hooks{around: p.around})
 	rate := max(10, int(.3*o.capacity))
 	o.worker.close()
 	o.worker = o.start("worker-polite", "worker", append(slices.Clone(o.env), "WAYBILL_CARRIERS="+o.limitedCarriers(carrier.url, rate)))
@@ -116,7 +116,7 @@ func (o *overload) judgeOutage(p *phone, carrier *carrierBox, f figures, rate in
 // limitedCarriers is carriers.yaml with a rate.
 func (o *overload) limitedCarriers(url string, rate int) string {
 	o.t.Helper()
-	text := testfile.Read(o.t, writeCarriers(o.t, url, simserver.Keyed, 3*time.Second))
+	text := testfile.Read(o.t, writeCarriers(o.t, url, simulator.Keyed, 3*time.Second))
 	limited := strings.Replace(text, "class: keyed", fmt.Sprintf("class: keyed, rate_per_second: %d", rate), 1)
 	return testfile.Temp(o.t, "carriers.yaml", limited)
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 
-	"waybill/carrier/sim/simserver"
 	waybill "waybill/client"
+	"waybill/simulator"
 	"waybill/test/rig"
 )
 
@@ -33,7 +33,7 @@ type shop struct {
 func newShop(t *testing.T) *shop {
 	t.Helper()
 	s := &shop{}
-	carrier := startCarrier(t, simserver.Faults{}, hooks{charged: func(e simserver.Entry) {
+	carrier := startCarrier(t, simulator.Faults{}, hooks{charged: func(e simulator.Entry) {
 		if hold := s.hold.Load(); hold != nil {
 			hold.charged(e)
 		}

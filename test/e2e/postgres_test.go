@@ -7,9 +7,9 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
-	"waybill/internal/platform/pgcluster"
+	"waybill/internal/pgcluster"
 	"waybill/migrations"
+	"waybill/simulator"
 	"waybill/test/pgrig"
 )
 
@@ -28,8 +28,8 @@ func TestPostgresRestartedUnderLoad(t *testing.T) {
 	const orders, every = 300, 75
 	cluster := startCluster(t)
 	charges := make(chan struct{}, 2*orders)
-	carrier := startCarrier(t, simserver.Faults{LatencyMS: 5, LatencySpreadMS: 20},
-		hooks{charged: func(simserver.Entry) { charges <- struct{}{} }})
+	carrier := startCarrier(t, simulator.Faults{LatencyMS: 5, LatencySpreadMS: 20},
+		hooks{charged: func(simulator.Entry) { charges <- struct{}{} }})
 	s := newStack(t, carrier, settings{database: cluster.URL("postgres"), lease: 3 * time.Second, timeout: time.Second})
 	s.startAll()
 
@@ -52,8 +52,8 @@ func TestPostgresRestartedUnderLoad(t *testing.T) {
 func TestThroughPgBouncer(t *testing.T) {
 	t.Parallel()
 	const orders = 200
-	carrier := startCarrier(t, simserver.Faults{LatencyMS: 5, Rules: []simserver.Rule{
-		{Fault: simserver.ResetAfterCharge, Probability: 0.1, Count: 10},
+	carrier := startCarrier(t, simulator.Faults{LatencyMS: 5, Rules: []simulator.Rule{
+		{Fault: simulator.ResetAfterCharge, Probability: 0.1, Count: 10},
 	}}, hooks{})
 	s := newStack(t, carrier, settings{pooled: true})
 	s.startAll()

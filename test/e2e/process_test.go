@@ -13,7 +13,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/platform/daemon"
+	"waybill/internal/daemon"
 	"waybill/test/load"
 	"waybill/test/rig"
 )

@@ -15,15 +15,15 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tidwall/gjson"
 
-	"waybill/carrier/sim/simserver"
-	"waybill/internal/cli/reconcile"
+	"waybill/app/cli/reconcile"
+	"waybill/simulator"
 	"waybill/test/testfile"
 )
 
 // TestReferenceExamples sends the example request of every operation in the OpenAPI file, as a reader of /docs would.
 func TestReferenceExamples(t *testing.T) {
 	t.Parallel()
-	c := startCarrier(t, simserver.Faults{}, hooks{})
+	c := startCarrier(t, simulator.Faults{}, hooks{})
 	s := newStack(t, c, settings{carriers: writeEntries(t, "sim",
 		fmt.Sprintf("{name: sim, kind: sim, base_url: %q, account: SIM-1, currency: USD, class: keyed, "+
 			"tracking: {daily_requests: 1000, first_check_after: 1s, delivery: true}}", c.url),
@@ -121,7 +121,7 @@ func (e *examples) void() {
 
 func (e *examples) operate() {
 	// place sends the first example as another order, without waiting for its label.
-	place := func(number, fields string, fault simserver.Fault) gjson.Result {
+	place := func(number, fields string, fault simulator.Fault) gjson.Result {
 		if fault != "" {
 			e.exchange(exampleRequest{
 				method: http.MethodPut, url: e.carrier.url + "/_sim/faults", body: fmt.Sprintf(`{"rules": [{"fault": %q, "count": 1}]}`, fault),
@@ -132,15 +132,15 @@ func (e *examples) operate() {
 		r.body = strings.Replace(r.body, "9001", number+fields, 1)
 		return gjson.Get(e.exchange(r), "intent_id")
 	}
-	e.use("IntentId", place("9007", `, "carrier": "regional"`, simserver.ErrorBeforeCharge))
+	e.use("IntentId", place("9007", `, "carrier": "regional"`, simulator.ErrorBeforeCharge))
 	e.awaitCount(1, `SELECT count(*) FROM label_intents WHERE state = 'in_doubt' AND settled_by = 'person'`)
 	e.send("settleIntent")
 	e.awaitCount(7, `SELECT count(*) FROM labels`)
 
-	place("9008", "", simserver.Malformed)
+	place("9008", "", simulator.Malformed)
 	e.awaitCount(8, `SELECT count(*) FROM labels`)
 	e.send("listUnreadableResponses")
-	place("9009", `, "max_cost_cents": 1000`, simserver.OverPrice)
+	place("9009", `, "max_cost_cents": 1000`, simulator.OverPrice)
 	e.awaitCount(3, `SELECT count(voided_at) FROM labels`)
 	e.sendAll("listDiscardedLabels", "listAccounts", "pauseAccount")
 
@@ -155,7 +155,7 @@ func TestMigratingGuide(t *testing.T) {
 	body, _, found := strings.Cut(body, "'\n```")
 	require.True(t, found, "the page has an order")
 
-	s := newStack(t, startCarrier(t, simserver.Faults{}, hooks{}), settings{})
+	s := newStack(t, startCarrier(t, simulator.Faults{}, hooks{}), settings{})
 	s.startWorker()
 	got, err := s.post(t.Context(), s.startAPI(), order{key: "label:example/4001:1:v1", body: body}, "Prefer", "wait=30")
 	require.NoError(t, err)

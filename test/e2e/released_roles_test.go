@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/rig"
 	"waybill/test/testdb"
 )
@@ -36,7 +36,7 @@ func upgradeWithRoles(t *testing.T, released, ours version, previous bool) {
 	require.NoError(t, err, out)
 	key, err := launcher(released.dir, []string{"DATABASE_URL=" + database}).CreateKey(t.Context(), "fulfilment", rig.CallerScopes)
 	require.NoError(t, err)
-	carrier := startCarrier(t, simserver.Faults{}, hooks{})
+	carrier := startCarrier(t, simulator.Faults{}, hooks{})
 	u := &upgrade{stack: newStack(t, carrier, settings{database: database, key: key}), apis: map[version]*process{}}
 	u.roles = releasedRoles(t, u, released, database)
 	u.begin(released, "api", "serve")

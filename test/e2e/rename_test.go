@@ -8,7 +8,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/rig"
 	"waybill/test/testfile"
 )
@@ -16,8 +16,8 @@ import (
 // TestRenameDuringARollingRestart renames a paused account while processes with both names run.
 func TestRenameDuringARollingRestart(t *testing.T) {
 	t.Parallel()
-	carrier := startCarrier(t, simserver.Faults{}, hooks{})
-	path := writeCarriers(t, carrier.url, simserver.Keyed, rig.CarrierTimeout)
+	carrier := startCarrier(t, simulator.Faults{}, hooks{})
+	path := writeCarriers(t, carrier.url, simulator.Keyed, rig.CarrierTimeout)
 	s := newStack(t, carrier, settings{carriers: path})
 	oldAPI, oldWorker := s.startAPI(), s.startWorker()
 	send := func(api *process, n int, name string, header ...string) answer {
@@ -71,7 +71,7 @@ func TestRenameDuringARollingRestart(t *testing.T) {
 // TestRemovedAccount removes an account that has a parked order with an alternative, and one without.
 func TestRemovedAccount(t *testing.T) {
 	t.Parallel()
-	carrier := startCarrier(t, simserver.Faults{}, hooks{})
+	carrier := startCarrier(t, simulator.Faults{}, hooks{})
 	entry := func(name string) string {
 		return `{name: ` + name + `, kind: sim, base_url: "` + carrier.url + `", account: SIM-1, currency: USD, class: keyed}`
 	}

@@ -8,8 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
-	"waybill/internal/platform/pgcluster"
+	"waybill/internal/pgcluster"
+	"waybill/simulator"
 	"waybill/test/pgrig"
 )
 
@@ -19,15 +19,15 @@ import (
 func TestRestoreFromAnOldBackup(t *testing.T) {
 	t.Parallel()
 	const each = 10
-	for class, want := range map[simserver.Mode]ended{
-		simserver.Keyed:  {purchased: 3 * each},
-		simserver.Lookup: {purchased: 3 * each},
-		simserver.Blind:  {purchased: each, inDoubt: 2 * each},
+	for class, want := range map[simulator.Mode]ended{
+		simulator.Keyed:  {purchased: 3 * each},
+		simulator.Lookup: {purchased: 3 * each},
+		simulator.Blind:  {purchased: each, inDoubt: 2 * each},
 	} {
 		t.Run(string(class), func(t *testing.T) {
 			t.Parallel()
 			r := startReplicated(t)
-			carrier := startCarrier(t, simserver.Faults{Mode: class}, hooks{})
+			carrier := startCarrier(t, simulator.Faults{Mode: class}, hooks{})
 			s := newStack(t, carrier, settings{class: class, processing: time.Second, database: r.url()})
 			api, worker := s.startAPI(), s.startWorker()
 			require.NoError(t, s.submitAll(1, each+1))

@@ -7,14 +7,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
 	"waybill/migrations"
+	"waybill/simulator"
 	"waybill/test/testdb"
 )
 
 func TestRetentionUnderTheWorkerRole(t *testing.T) {
 	t.Parallel()
-	s := newStack(t, startCarrier(t, simserver.Faults{}, hooks{}), settings{})
+	s := newStack(t, startCarrier(t, simulator.Faults{}, hooks{}), settings{})
 	s.startAPI()
 	s.startWorker()
 	require.NoError(t, s.submitAll(1, 2))

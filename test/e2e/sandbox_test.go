@@ -16,20 +16,20 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tidwall/gjson"
 
-	"waybill/carrier/sim/simserver"
-	"waybill/internal/cli/root"
-	"waybill/internal/contract/carrierkind"
+	"waybill/app/cli/root"
+	"waybill/carrier/carrierkind"
+	"waybill/simulator"
 	"waybill/test/accounts"
 	"waybill/test/testdb"
 )
 
 // startSandboxes returns the URL of the simulator's sandboxes. To save the test from waiting for a rate limit, their
 // clock gains a second with each request, and a minute after each 429.
-func startSandboxes(t *testing.T) (sim *simserver.Server, url string, limited *atomic.Bool) {
+func startSandboxes(t *testing.T) (sim *simulator.Server, url string, limited *atomic.Bool) {
 	t.Helper()
 	var gained atomic.Int64
 	limited = new(atomic.Bool)
-	sim, err := simserver.Open(simserver.Config{
+	sim, err := simulator.Open(simulator.Config{
 		LedgerPath: filepath.Join(t.TempDir(), "ledger"), Now: func() time.Time { return time.Now().Add(time.Duration(gained.Load())) },
 	})
 	require.NoError(t, err)

@@ -15,8 +15,8 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 
-	"waybill/caller"
-	"waybill/carrier/sim/simserver"
+	"waybill/app/caller"
+	"waybill/simulator"
 	"waybill/test/pgrig"
 	"waybill/test/rig"
 	"waybill/test/testdb"
@@ -27,7 +27,7 @@ import (
 type settings struct {
 	// class is what carriers.yaml says of the carrier; keyed if empty. The carrier itself is told
 	// by its faults.
-	class simserver.Mode
+	class simulator.Mode
 
 	// lease and timeout bound an attempt and its call; the rig's long defaults if zero.
 	lease, timeout time.Duration
@@ -140,10 +140,10 @@ func newStack(t *testing.T, c *carrierBox, s settings) *stack {
 const endlessDoubt = ", doubt_budget: 1000"
 
 // writeCarriers writes carriers.yaml with one carrier, of the reference protocol.
-func writeCarriers(t *testing.T, url string, class simserver.Mode, processing time.Duration) string {
+func writeCarriers(t *testing.T, url string, class simulator.Mode, processing time.Duration) string {
 	t.Helper()
-	entry := fmt.Sprintf("{name: sim, kind: sim, base_url: %q, account: SIM-1, currency: USD, class: %s", url, cmp.Or(class, simserver.Keyed))
-	if class != simserver.Blind {
+	entry := fmt.Sprintf("{name: sim, kind: sim, base_url: %q, account: SIM-1, currency: USD, class: %s", url, cmp.Or(class, simulator.Keyed))
+	if class != simulator.Blind {
 		entry += ", lookup_processing: " + processing.String()
 	} else {
 		entry += endlessDoubt

@@ -6,7 +6,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 )
 
 // TestGracefulStopOfAnAPI: an API that is asked to stop answers all requests it has, those that wait
@@ -15,7 +15,7 @@ func TestGracefulStopOfAnAPI(t *testing.T) {
 	t.Parallel()
 	const waiting = 40
 	hold := newGate()
-	s := newStack(t, startCarrier(t, simserver.Faults{}, hooks{gate: hold}), settings{})
+	s := newStack(t, startCarrier(t, simulator.Faults{}, hooks{gate: hold}), settings{})
 	first := s.startAPI()
 	s.startWorker()
 
@@ -50,7 +50,7 @@ func TestGracefulStopOfAWorker(t *testing.T) {
 	t.Parallel()
 	const orders, calls = 120, 30
 	hold := newGate()
-	carrier := startCarrier(t, simserver.Faults{}, hooks{gate: hold})
+	carrier := startCarrier(t, simulator.Faults{}, hooks{gate: hold})
 	// The calls are held for as long as the test needs; only the end of the test bounds them.
 	s := newStack(t, carrier, settings{
 		env: []string{"WAYBILL_MAX_WORKERS=30"},
@@ -83,8 +83,8 @@ func TestRollingRestart(t *testing.T) {
 	t.Parallel()
 	const orders, every = 300, 60
 	charges := make(chan struct{}, 2*orders)
-	carrier := startCarrier(t, simserver.Faults{LatencyMS: 5, LatencySpreadMS: 40},
-		hooks{charged: func(simserver.Entry) { charges <- struct{}{} }})
+	carrier := startCarrier(t, simulator.Faults{LatencyMS: 5, LatencySpreadMS: 40},
+		hooks{charged: func(simulator.Entry) { charges <- struct{}{} }})
 	s := newStack(t, carrier, settings{})
 	replaced := []*process{s.startAPI(), s.startWorker(), s.startAPI(), s.startWorker()}
 

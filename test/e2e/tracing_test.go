@@ -12,7 +12,7 @@ import (
 	tracepb "go.opentelemetry.io/proto/otlp/trace/v1"
 	"google.golang.org/protobuf/proto"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 )
 
 // TestTrace receives one purchase's trace over OTLP and checks its shape.
@@ -29,7 +29,7 @@ func TestTrace(t *testing.T) {
 		}
 	}))
 	t.Cleanup(collector.Close)
-	s := newStack(t, startCarrier(t, simserver.Faults{}, hooks{}), settings{env: []string{
+	s := newStack(t, startCarrier(t, simulator.Faults{}, hooks{}), settings{env: []string{
 		allowLoopback, "OTEL_EXPORTER_OTLP_ENDPOINT=" + collector.URL, "OTEL_TRACES_SAMPLER=parentbased_always_off",
 	}})
 	s.listen("fulfilment", nil)

@@ -5,13 +5,13 @@ import (
 	"maps"
 	"net/http"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 )
 
 // ended counts intents by the state they ended in.
@@ -123,8 +123,8 @@ func requireLedger(s *stack, intents map[string]intent) {
 		require.Len(s.t, charges[i.Reference], 1, "%s has a label; the carrier charged", key)
 		charge := charges[i.Reference][0]
 		require.Equal(s.t,
-			simserver.Entry{LabelID: i.CarrierLabel, TrackingNo: i.TrackingNo, AmountCents: i.CostCents},
-			simserver.Entry{LabelID: charge.LabelID, TrackingNo: charge.TrackingNo, AmountCents: charge.AmountCents},
+			simulator.Entry{LabelID: i.CarrierLabel, TrackingNo: i.TrackingNo, AmountCents: i.CostCents},
+			simulator.Entry{LabelID: charge.LabelID, TrackingNo: charge.TrackingNo, AmountCents: charge.AmountCents},
 			key)
 		labelled += i.CostCents
 	}

@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/rig"
 	"waybill/test/testfile"
 )
@@ -85,8 +85,8 @@ var operations = map[string]operation{
 func TestSafeToRunTwice(t *testing.T) {
 	t.Parallel()
 	requirePage(t)
-	s := &twice{stack: newStack(t, startCarrier(t, simserver.Faults{Mode: simserver.Blind}, hooks{}), settings{
-		class: simserver.Blind,
+	s := &twice{stack: newStack(t, startCarrier(t, simulator.Faults{Mode: simulator.Blind}, hooks{}), settings{
+		class: simulator.Blind,
 	})}
 	s.operator = s.createKeyFor("support", "operator")
 	api := s.startAPI()
@@ -163,8 +163,8 @@ func (s *twice) trials(round int) []trial {
 	}
 	for _, needed := range []need{aDoubt, aLabel} {
 		if needed == aDoubt {
-			lost := simserver.Rule{Fault: simserver.ErrorAfterCharge, Count: len(ready[needed])}
-			require.NoError(s.t, s.carrier.sim.SetFaults(simserver.Faults{Mode: simserver.Blind, Rules: []simserver.Rule{lost}}))
+			lost := simulator.Rule{Fault: simulator.ErrorAfterCharge, Count: len(ready[needed])}
+			require.NoError(s.t, s.carrier.sim.SetFaults(simulator.Faults{Mode: simulator.Blind, Rules: []simulator.Rule{lost}}))
 		}
 		_, err := s.together(len(ready[needed]), func(ctx context.Context, i int) (answer, error) {
 			return s.submit(ctx, ready[needed][i], "Prefer", "wait=30")

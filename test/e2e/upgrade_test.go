@@ -14,7 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/rig"
 	"waybill/test/testdb"
 )
@@ -82,7 +82,7 @@ func (b version) run(t *testing.T, database, program string, args ...string) (st
 	t.Helper()
 	ctx, cancel := context.WithTimeout(t.Context(), rig.Patience)
 	defer cancel()
-	env := rig.Settings(database, writeCarriers(t, "http://127.0.0.1:1", simserver.Keyed, time.Second))
+	env := rig.Settings(database, writeCarriers(t, "http://127.0.0.1:1", simulator.Keyed, time.Second))
 	out, err := launcher(b.dir, env).Command(ctx, program, args...).CombinedOutput()
 	return string(out), err
 }
@@ -141,10 +141,10 @@ func play(t *testing.T, before, after version) {
 	out, err := before.run(t, database, "api", "migrate")
 	require.NoError(t, err, out)
 	charges := make(chan struct{}, 2*orders)
-	carrier := startCarrier(t, simserver.Faults{LatencyMS: 10, LatencySpreadMS: 40, Rules: []simserver.Rule{
-		{Fault: simserver.Refuse, Probability: 0.2, Count: refused},
-		{Fault: simserver.ResetAfterCharge, Probability: 0.1, Count: 10},
-	}}, hooks{charged: func(simserver.Entry) { charges <- struct{}{} }})
+	carrier := startCarrier(t, simulator.Faults{LatencyMS: 10, LatencySpreadMS: 40, Rules: []simulator.Rule{
+		{Fault: simulator.Refuse, Probability: 0.2, Count: refused},
+		{Fault: simulator.ResetAfterCharge, Probability: 0.1, Count: 10},
+	}}, hooks{charged: func(simulator.Entry) { charges <- struct{}{} }})
 	u := &upgrade{
 		stack:   newStack(t, carrier, settings{database: database}),
 		charges: charges, apis: map[version]*process{},

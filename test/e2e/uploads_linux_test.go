@@ -19,9 +19,9 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 
-	"waybill/carrier/sim/simserver"
-	"waybill/internal/finance"
-	"waybill/internal/settlement/history"
+	"waybill/order/settlement/history"
+	"waybill/reconcile/books"
+	"waybill/simulator"
 	"waybill/test/testdb"
 )
 
@@ -50,7 +50,7 @@ func TestUploadsDoNotExhaustMemory(t *testing.T) {
 		}},
 		"InvoiceWorkbook": {4, "/uploads", "TRACK1<", func() []byte { return largestWorkbook(t) }},
 		"Payments": {4, "/payments/import", "Check before importing", func() []byte {
-			return fillCSV(finance.MaxPaymentBytes, "invoice_no,amount,date,reference,note", "I%[1]d,9.50,2026-03-02,ACH%[1]d,"+long+long[:50])
+			return fillCSV(books.MaxPaymentBytes, "invoice_no,amount,date,reference,note", "I%[1]d,9.50,2026-03-02,ACH%[1]d,"+long+long[:50])
 		}},
 		"History": {4, "/doubt/history", "Confirm settlements", func() []byte {
 			return fillCSV(history.MaxBytes, "Reference,Tracking Number,Cost,Note", "R%[1]d,TRACK%[1]d,9.50,"+long[:330])
@@ -58,7 +58,7 @@ func TestUploadsDoNotExhaustMemory(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			// The pool has its default size. With two connections, every page waits while an upload is being stored.
-			s := newStack(t, startCarrier(t, simserver.Faults{}, hooks{}), settings{database: testdb.URL(t), connections: 4, env: []string{"WAYBILL_CONSOLE=true"}})
+			s := newStack(t, startCarrier(t, simulator.Faults{}, hooks{}), settings{database: testdb.URL(t), connections: 4, env: []string{"WAYBILL_CONSOLE=true"}})
 			api, file := s.startAPI(), tt.file()
 			key := s.createKeyFor("staff", "finance:read", "finance:write", "operator")
 			var stalled, senders errgroup.Group

@@ -11,7 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 )
 
 // TestVoids: every label is asked to be void by many at once, and the carrier hangs up on the first
@@ -30,7 +30,7 @@ func TestVoids(t *testing.T) {
 			panic(http.ErrAbortHandler)
 		})
 	}
-	carrier := startCarrier(t, simserver.Faults{}, hooks{around: hangUpOnce})
+	carrier := startCarrier(t, simulator.Faults{}, hooks{around: hangUpOnce})
 	s := newStack(t, carrier, settings{})
 	s.startAll()
 	require.NoError(t, s.submitAll(1, orders+1))
@@ -77,7 +77,7 @@ func TestWorkerKilledDuringAReprint(t *testing.T) {
 		t.Run(string(class), func(t *testing.T) {
 			t.Parallel()
 			hanging := make(chan struct{}, 1)
-			carrier := startCarrier(t, simserver.Faults{Mode: class}, hooks{hangs: func() { hanging <- struct{}{} }})
+			carrier := startCarrier(t, simulator.Faults{Mode: class}, hooks{hangs: func() { hanging <- struct{}{} }})
 			s := newStack(t, carrier, settings{class: class, lease: takeoverLease, timeout: takeoverTimeout, processing: time.Second})
 			s.startAPI()
 			patient := s.startPatientWorker()
@@ -87,7 +87,7 @@ func TestWorkerKilledDuringAReprint(t *testing.T) {
 			patient.terminate()
 
 			first := s.startWorker()
-			require.NoError(t, carrier.sim.SetFaults(simserver.Faults{Rules: []simserver.Rule{{Fault: simserver.HangAfterCharge, Count: 1}}}))
+			require.NoError(t, carrier.sim.SetFaults(simulator.Faults{Rules: []simulator.Rule{{Fault: simulator.HangAfterCharge, Count: 1}}}))
 			a, err := s.submit(t.Context(), orderOf(1).reprint())
 			require.NoError(t, err)
 			require.Equal(t, http.StatusAccepted, a.status, string(a.body))
@@ -95,7 +95,7 @@ func TestWorkerKilledDuringAReprint(t *testing.T) {
 			first.Kill()
 			require.Equal(t, 1, s.count(`SELECT count(*) FROM labels WHERE void_state = 'none'`))
 			s.startWorker()
-			if class == simserver.Blind {
+			if class == simulator.Blind {
 				require.Equal(t, ended{purchased: 1, inDoubt: 1}, requireTruth(s))
 				require.Equal(t, 1, s.count(`SELECT count(*) FROM labels WHERE void_state = 'none'`))
 				require.Empty(t, carrier.voids())

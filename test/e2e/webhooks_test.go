@@ -12,7 +12,7 @@ import (
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/rig"
 )
 
@@ -93,7 +93,7 @@ func (l *listener) take(header http.Header, body []byte) (n int) {
 func TestEvents(t *testing.T) {
 	t.Parallel()
 	const orders = 60
-	s := newStack(t, startCarrier(t, simserver.Faults{}, hooks{}), settings{lease: takeoverLease, timeout: takeoverTimeout, env: []string{allowLoopback}})
+	s := newStack(t, startCarrier(t, simulator.Faults{}, hooks{}), settings{lease: takeoverLease, timeout: takeoverTimeout, env: []string{allowLoopback}})
 	s.createKey("returns")
 	sent, dead := make(chan struct{}), make(chan struct{})
 	ours := s.listen("fulfilment", func() {
@@ -140,7 +140,7 @@ func TestEvents(t *testing.T) {
 // TestWebhookCommands: what an operator does with an endpoint, from its first test to its end.
 func TestWebhookCommands(t *testing.T) {
 	t.Parallel()
-	s := newStack(t, startCarrier(t, simserver.Faults{}, hooks{}), settings{env: []string{
+	s := newStack(t, startCarrier(t, simulator.Faults{}, hooks{}), settings{env: []string{
 		allowLoopback, "WAYBILL_WEBHOOK_ENCRYPTION_KEYS=" + strings.Repeat("A", 43) + "=",
 	}})
 	l := s.listen("fulfilment", nil)

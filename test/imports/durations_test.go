@@ -18,8 +18,8 @@ import (
 func TestNoSettingBypassesTheDurationParser(t *testing.T) {
 	t.Parallel()
 	otherParser := regexp.MustCompile(`\btime\.ParseDuration\b|\bflag\.Duration|\bkong\.(New|Must|Parse)\(|\byaml\.(Unmarshal|NewDecoder|NodeToValue)|format:units`)
-	const allowed = "internal/platform/duration internal/platform/command internal/platform/yamlconf " +
-		"bench/carrier internal/platform/fault" // Only the benchmark and the tests set these durations.
+	const allowed = "internal/duration internal/command internal/yamlconf " +
+		"bench/carrier internal/fault" // Only the benchmark and the tests set these durations.
 
 	var bypasses []string
 	require.NoError(t, fs.WalkDir(os.DirFS("../.."), ".", func(name string, entry fs.DirEntry, err error) error {
@@ -33,7 +33,7 @@ func TestNoSettingBypassesTheDurationParser(t *testing.T) {
 		for _, call := range otherParser.FindAllString(source, -1) {
 			switch {
 			case strings.HasPrefix(call, "kong.") && strings.Contains(source, "command.DurationMapper()"):
-			case strings.HasPrefix(call, "yaml.") && name == "internal/cli/dev/ownership.go": // It reads no duration.
+			case strings.HasPrefix(call, "yaml.") && name == "app/cli/dev/ownership.go": // It reads no duration.
 			default:
 				bypasses = append(bypasses, name+": "+call)
 			}

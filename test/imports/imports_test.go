@@ -50,16 +50,16 @@ func TestJudge(t *testing.T) {
 	}{
 		"ALeafUsesTheStandardLibraryOnly": {goPackage{ImportPath: "waybill/carrier", Imports: []string{"time", "go.uber.org/zap"}}, "go.uber.org/zap"},
 		"TheClientBringsItsBackOffOnly":   {goPackage{ImportPath: "waybill/client", Imports: []string{"github.com/cenkalti/backoff/v7", "github.com/google/uuid"}}, "uuid"},
-		"TheClientKnowsNoService":         {goPackage{ImportPath: "waybill/client", Imports: []string{"waybill/internal/contract/problem"}}, "problem"},
-		"SiblingsNeverMeet":               {goPackage{ImportPath: "waybill/caller", Imports: []string{"waybill/outbox"}}, "waybill/outbox"},
-		"AcceptingKnowsNoWorker":          {goPackage{ImportPath: "waybill/outbox/internal/accept", Imports: []string{"waybill/outbox/internal/purchase"}}, "purchase"},
+		"TheClientKnowsNoService":         {goPackage{ImportPath: "waybill/client", Imports: []string{"waybill/outbox/problem"}}, "problem"},
+		"SiblingsNeverMeet":               {goPackage{ImportPath: "waybill/app/caller", Imports: []string{"waybill/outbox"}}, "waybill/outbox"},
+		"AcceptingKnowsNoWorker":          {goPackage{ImportPath: "waybill/outbox/accept", Imports: []string{"waybill/outbox/purchase"}}, "purchase"},
 		"ArrowsPointDown":                 {goPackage{ImportPath: "waybill/carrier/sim", Imports: []string{"waybill/outbox"}}, "waybill/outbox"},
 		"AdaptersKnowNoDatabase":          {goPackage{ImportPath: "waybill/carrier/sim", Imports: []string{"github.com/jackc/pgx/v5"}}, "pgx"},
 		"TestHelpersAreForTests":          {goPackage{ImportPath: "waybill/outbox", Imports: []string{"github.com/stretchr/testify/require"}}, "testify"},
-		"OrdersKnowNoTransport":           {goPackage{ImportPath: "waybill/internal/order", Imports: []string{"net/http"}}, "net/http"},
+		"OrdersKnowNoTransport":           {goPackage{ImportPath: "waybill/order", Imports: []string{"net/http"}}, "net/http"},
 		"ANewPackageNeedsARule":           {goPackage{ImportPath: "waybill/util", Imports: nil}, "no rule"},
 		"CarriersAreIndependent":          {goPackage{ImportPath: "waybill/carrier/new", Imports: []string{"waybill/carrier/internal/x", "waybill/carrier/usps"}}, "usps"},
-		"WhatIsAllowedPasses":             {goPackage{ImportPath: "waybill/internal/transport/httpapi", Imports: []string{"net/http", "waybill/outbox"}}, ""},
+		"WhatIsAllowedPasses":             {goPackage{ImportPath: "waybill/app/httpapi", Imports: []string{"net/http", "waybill/outbox"}}, ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

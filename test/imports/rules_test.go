@@ -14,120 +14,120 @@ const (
 	database = " database/sql github.com/jackc/pgx/... github.com/riverqueue/... "
 
 	// services are the internal packages above the domain. All others are shared utilities below it.
-	services = " internal/cli/... internal/transport/... internal/worker/... internal/order internal/order/wave internal/settlement/... internal/records "
-	domain   = " outbox document/... webhook caller reconcile/... carrier carrier/catalog migrations "
+	services = " app/cli/... app/... app/worker/... order order/wave order/settlement/... order/records "
+	domain   = " outbox storage/document/... webhook caller reconcile/... carrier carrier/catalog migrations "
 
 	// testOnly packages must not be linked into a program.
-	testOnly = "testing github.com/stretchr/testify/... test/... tools/... carrier/sim/simbench " +
-		"carrier/...test reconcile/...test document/...test internal/...test"
+	testOnly = "testing github.com/stretchr/testify/... test/... tools/... test/simbench " +
+		"carrier/...test reconcile/...test storage/document/...test internal/...test"
 )
 
 // rules lists the layers from the top down. The first rule that matches a package applies.
 var rules = []rule{
 	{
-		packages: "test/... tools/... docs deploy internal/order/ordertest internal/order/printing/printingtest",
+		packages: "test/... tools/... docs deploy order/ordertest order/printing/printingtest",
 		allow:    "...",
 		why:      "whole-system tests may use everything",
 	},
 	{
 		packages:   "cmd/...",
-		allow:      "internal/cli/... internal/platform/command",
+		allow:      "app/cli/... internal/command",
 		stdlibOnly: true,
 		why:        "a command is a main function",
 	},
 	{
-		packages: "internal/cli/carriersim",
-		allow:    "carrier/sim/simserver internal/platform/command",
+		packages: "app/cli/carriersim",
+		allow:    "simulator internal/command",
 		why:      "the simulator is independent of the service",
 	},
 	{
-		packages: "internal/cli/dev",
-		allow:    "internal/platform/command internal/platform/daemon internal/platform/pgcluster internal/platform/settingsfile",
+		packages: "app/cli/dev",
+		allow:    "internal/command internal/daemon internal/pgcluster internal/settingsfile",
 		why:      "the demo runs the programs as a user would",
 	},
 	{
-		packages: "internal/cli/...",
+		packages: "app/cli/...",
 		allow:    "...",
 		why:      "commands wire the other layers together",
 	},
 	{
-		packages: "internal/transport/console/session internal/records",
-		allow:    domain + "internal/contract/shippable internal/contract/trackingno internal/operations/accountid internal/operations/archive internal/operations/audit internal/operations/fleet internal/platform/bykey internal/platform/columns internal/platform/derived",
+		packages: "app/console/session order/records",
+		allow:    domain + "outbox/shippable carrier/trackingno storage/accountid storage/archive storage/audit order/fleet internal/bykey internal/columns internal/derived",
 		deny:     "net/http",
 		why:      "queries are separate from the handlers that present them",
 	},
 	{
-		packages: "internal/transport/...",
+		packages: "app/...",
 		allow:    domain + "internal/...",
-		deny:     "database/sql .../pgx/v5 .../pgxpool github.com/riverqueue/... internal/cli/... internal/worker/...",
+		deny:     "database/sql .../pgx/v5 .../pgxpool github.com/riverqueue/... app/cli/... app/worker/...",
 		why:      "a transport has no SQL, runs no job and names no carrier",
 	},
 	{
-		packages: "internal/order internal/contract/strictjson",
-		allow:    "outbox carrier carrier/catalog internal/contract/connector internal/contract/problem internal/contract/strictjson internal/contract/trackingno internal/operations/accountid internal/operations/audit internal/platform/suggest",
+		packages: "order outbox/strictjson",
+		allow:    "outbox carrier carrier/catalog carrier/connector outbox/problem outbox/strictjson carrier/trackingno storage/accountid storage/audit internal/suggest",
 		deny:     database + "net/http/...",
 		why:      "order handling is shared by all transports and has no SQL",
 	},
 	{
-		packages: "internal/settlement/...",
+		packages: "order/settlement/...",
 		allow:    domain + "internal/...",
-		deny:     database + "net/http internal/cli/... internal/transport/... internal/worker/...",
+		deny:     database + "net/http app/cli/... app/... app/worker/...",
 		why:      "settlement is shared by all interfaces and has no SQL",
 	},
 	{
-		packages: "internal/worker/...",
+		packages: "app/worker/...",
 		allow:    domain + "internal/...",
-		deny:     "internal/cli/... internal/transport/... caller",
+		deny:     "app/cli/... app/... caller",
 		why:      "the worker serves no caller and names no carrier",
 	},
 	{
-		packages: "internal/order/printing/...",
-		allow:    "carrier document internal/contract/shippable internal/platform/labelimage",
+		packages: "order/printing/...",
+		allow:    "carrier document outbox/shippable internal/labelimage",
 		deny:     "net/http",
 		why:      "printing reads documents and serves every transport",
 	},
 	{
-		packages: "internal/order/wave",
-		allow:    "carrier internal/contract/shippable internal/operations/audit internal/order/printing internal/platform/bykey internal/platform/derived internal/records",
+		packages: "order/wave",
+		allow:    "carrier outbox/shippable storage/audit order/printing internal/bykey internal/derived order/records",
 		deny:     "net/http",
 		why:      "waves print what may be shipped, and neither buy nor void",
 	},
 	{
-		packages: "internal/finance",
-		allow:    "carrier outbox internal/finance/caveat internal/finance/moot internal/operations/accountid reconcile reconcile/ingest reconcile/evaluate reconcile/invoice reconcile/report reconcile/sheet reconcile/store reconcile/workbook internal/operations/audit internal/finance/ledger internal/platform/columns internal/platform/errdetail internal/platform/spreadsheet",
+		packages: "reconcile/books",
+		allow:    "carrier outbox reconcile/books/caveat reconcile/books/moot storage/accountid reconcile reconcile/ingest reconcile/evaluate carrier/invoice reconcile/report carrier/sheet reconcile/store reconcile/workbook storage/audit reconcile/books/ledger internal/columns internal/errdetail internal/spreadsheet",
 		deny:     "net/http",
 		why:      "payments and months build on reconciliation, and serve every transport",
 	},
 	{
-		packages: "internal/operations/archive/archiver",
-		allow:    "document internal/operations/archive internal/operations/audit internal/operations/lineage internal/platform/...",
+		packages: "storage/archive/archiver",
+		allow:    "document storage/archive storage/audit storage/lineage internal/...",
 		why:      "the archiver moves rows, and knows neither how they were made nor who reads them",
 	},
 	{
-		packages: "internal/finance/caveat",
-		allow:    "carrier reconcile reconcile/invoice",
+		packages: "reconcile/books/caveat",
+		allow:    "carrier reconcile carrier/invoice",
 		deny:     database,
 		why:      "reports and the books share one pure rule for warnings",
 	},
 	{
-		packages: "internal/finance/moot",
+		packages: "reconcile/books/moot",
 		allow:    "reconcile/store",
 		why:      "reports and the books share one list of the claims to withdraw",
 	},
 	{
-		packages: "internal/finance/ledger",
-		allow:    "reconcile/invoice",
+		packages: "reconcile/books/ledger",
+		allow:    "carrier/invoice",
 		deny:     database,
 		why:      "the chart of accounts is a vocabulary",
 	},
 	{
-		packages: "internal/operations/firstorder",
+		packages: "app/firstorder",
 		allow:    "carrier carrier/catalog",
 		why:      "the example order depends on the configuration alone",
 	},
 	{
-		packages: "internal/operations/fleet",
-		allow:    "carrier carrier/catalog internal/contract/connector internal/operations/accountid internal/platform/command internal/platform/loop internal/platform/monitor",
+		packages: "order/fleet",
+		allow:    "carrier carrier/catalog carrier/connector storage/accountid internal/command internal/loop internal/monitor",
 		why:      "processes are compared by their configuration alone",
 	},
 	{
@@ -148,8 +148,8 @@ var rules = []rule{
 		why:      "webhooks deliver the outbox's events",
 	},
 	{
-		packages: "outbox/internal/machine",
-		allow:    "carrier internal/contract/problem",
+		packages: "outbox/machine",
+		allow:    "carrier outbox/problem",
 		deny:     database,
 		why:      "the state machine is pure",
 	},
@@ -161,23 +161,23 @@ var rules = []rule{
 	{
 		packages: "outbox/internal/...",
 		allow:    "outbox/internal/... document carrier internal/...",
-		deny:     services + "outbox/internal/accept outbox/internal/purchase",
+		deny:     services + "outbox/accept outbox/purchase",
 		why:      "the API's side and the worker's side meet only in package outbox",
 	},
 	{
-		packages: "outbox document/...",
-		allow:    "outbox/internal/... document/... carrier internal/...",
+		packages: "outbox storage/document/...",
+		allow:    "outbox/internal/... storage/document/... carrier internal/...",
 		deny:     services,
 		why:      "the outbox names no carrier and knows no API key",
 	},
 	{
-		packages: "reconcile/invoicegen",
+		packages: "test/invoicegen",
 		allow:    "carrier",
 		deny:     database + "net/http github.com/xuri/...",
 		why:      "the invoice generator shares no code with the readers it tests",
 	},
 	{
-		packages: "reconcile reconcile/invoice/... reconcile/sheet reconcile/workbook reconcile/neutral reconcile/report",
+		packages: "reconcile carrier/invoice/... carrier/sheet reconcile/workbook reconcile/neutral reconcile/report",
 		allow:    "carrier reconcile/... internal/...",
 		deny:     services + database + "net/http reconcile/...store reconcile/...ingest",
 		why:      "parsing, matching and formatting are pure",
@@ -189,47 +189,47 @@ var rules = []rule{
 		why:      "ingestion and storage are below the commands",
 	},
 	{
-		packages: "carrier/catalog carrier/sim/simbench",
+		packages: "carrier/catalog test/simbench",
 		allow:    "carrier/... internal/...",
 		deny:     services + database,
 		why:      "carriers are configured in a file",
 	},
 	{
-		packages: "carrier/sim/simserver carrier/sim/simserver/internal/simtest",
-		allow:    "carrier/sim/simserver/...",
+		packages: "simulator simulator/internal/simtest",
+		allow:    "simulator/...",
 		deny:     database,
 		why:      "the simulator shares no code with the adapters it tests",
 	},
 	{
-		packages: "carrier/sim/simserver/...",
-		allow:    "carrier/sim/simserver/internal/... carrier/internal/pdf",
-		deny:     database + "carrier/sim/simserver/internal/dialect/...",
+		packages: "simulator/...",
+		allow:    "simulator/internal/... internal/pdf",
+		deny:     database + "simulator/internal/dialect/...",
 		why:      "the simulator's core and dialects import no dialect and no adapter",
 	},
 	{
-		packages:   "waybill carrier internal/platform/fault",
+		packages:   "waybill carrier internal/fault",
 		stdlibOnly: true,
 		why:        "leaf packages use the standard library only",
 	},
 	{
 		packages: "carrier/...",
-		allow:    "carrier carrier/internal/... internal/... reconcile/invoice reconcile/sheet",
+		allow:    "carrier carrier/internal/... internal/... carrier/invoice carrier/sheet",
 		deny:     services + database,
 		why:      "an adapter knows no database and no other carrier",
 	},
 	{
 		packages: "caller",
-		allow:    "internal/operations/audit internal/platform/loop internal/platform/multihost internal/platform/suggest",
+		allow:    "storage/audit internal/loop internal/multihost internal/suggest",
 		why:      "API keys depend on no other part of the domain than the audit log",
 	},
 	{
 		packages: "migrations",
-		allow:    "internal/operations/grants internal/platform/dbconn internal/platform/loop internal/platform/suggest",
+		allow:    "migrations/grants internal/dbconn internal/loop internal/suggest",
 		why:      "the schema depends on no other part of the domain",
 	},
 	{
-		packages: "internal/platform/...",
-		allow:    "internal/platform/...",
+		packages: "internal/...",
+		allow:    "internal/...",
 		why:      "platform packages import no domain code",
 	},
 	{

@@ -21,9 +21,9 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/platform/daemon"
-	"waybill/internal/platform/pgcluster"
-	"waybill/internal/platform/settingsfile"
+	"waybill/internal/daemon"
+	"waybill/internal/pgcluster"
+	"waybill/internal/settingsfile"
 	"waybill/test/testdb"
 )
 

@@ -17,8 +17,8 @@ import (
 	"github.com/goccy/go-yaml"
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
 	"waybill/reconcile/nightly"
+	"waybill/simulator"
 	"waybill/test/rig"
 	"waybill/test/testsim"
 )
@@ -144,7 +144,7 @@ func containerStep(t *testing.T, language, text string) string {
 // addAccountWithSecret follows the manual's steps for EasyPost. A simulator that requires the secret stands in for it.
 func addAccountWithSecret(t *testing.T, s *stack) {
 	t.Helper()
-	_, url := testsim.Start(t, simserver.Config{Secret: "EZTK-your-test-key", Now: time.Now})
+	_, url := testsim.Start(t, simulator.Config{Secret: "EZTK-your-test-key", Now: time.Now})
 	path := filepath.Join(s.project, "deploy", "carriers.yaml")
 	writeFile(t, path, strings.Replace(readFile(t, path), "default_carrier: sim", "default_carrier: easypost", 1)+
 		containerStep(t, "yaml", "secret_env")+"    base_url: "+url+"/sandbox/easypost/v2\n")

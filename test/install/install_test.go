@@ -42,7 +42,7 @@ func TestInstalled(t *testing.T) {
 		tar -xzf checkout/dist/*.tar.gz --strip-components=1
 		cmp bin/waybill deb/usr/bin/waybill
 		ls deb/lib/systemd/system/waybill-{api.service,worker.service,reconcile.service,reconcile.timer}
-		release=$(cat checkout/internal/platform/command/VERSION)
+		release=$(cat checkout/internal/command/VERSION)
 		test "$(bin/waybill version) $(dpkg-deb -f checkout/dist/*.deb Version)" = "$release $release"
 		dpkg --compare-versions "$release" gt 0.0.99999+e7ae5a9f # Releases 0.2 to 0.4 counted their commits.
 		build=$(checkout/scripts/source-checksum)

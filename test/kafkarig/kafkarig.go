@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 	"github.com/twmb/franz-go/pkg/kerr"
 	"github.com/twmb/franz-go/pkg/kfake"
@@ -36,7 +36,7 @@ func New(t *testing.T) Topic {
 	if brokers == "" {
 		return NewFake(t).Topic
 	}
-	topic := Topic{Brokers: strings.Split(brokers, ","), Name: "waybill-test-" + uuid.NewString(), t: t}
+	topic := Topic{Brokers: strings.Split(brokers, ","), Name: "waybill-test-" + uuid.New().String(), t: t}
 	client := topic.client()
 	create := kmsg.NewPtrCreateTopicsRequest()
 	create.Topics = []kmsg.CreateTopicsRequestTopic{{Topic: topic.Name, NumPartitions: Partitions, ReplicationFactor: -1}}

@@ -23,14 +23,14 @@ func one(before, after string) []edit { return []edit{{before, after}} }
 var table = []mutant{
 	// Accept.
 	{
-		"job outside of the transaction", "outbox/internal/accept/accept.go",
+		"job outside of the transaction", "outbox/accept/accept.go",
 		one(`jobs.InsertParams(ctx, tx, s.cfg.River, purchases); err`,
 			`s.cfg.Txn.InTx(ctx, "job", func(ctx context.Context, tx pgx.Tx) error { return jobs.InsertParams(ctx, tx, s.cfg.River, purchases) }); err`),
 		"./outbox", "TestLostCommit/AcceptWithoutPatience/Applied",
 		"a job without an intent, or an intent without a job",
 	},
 	{
-		"answer before COMMIT", "outbox/internal/accept/accept.go",
+		"answer before COMMIT", "outbox/accept/accept.go",
 		[]edit{
 			{`	err = s.cfg.Txn.ForBatches().InTx(ctx, "accept", func(`, `	early := make(chan error, 2)
 	go func() { early <- s.cfg.Txn.ForBatches().InTx(ctx, "accept", func(`},
@@ -54,9 +54,9 @@ var table = []mutant{
 		"an answer given must stay true after any crash",
 	},
 	{
-		"an unknown COMMIT is called a refusal", "outbox/internal/accept/accept.go",
+		"an unknown COMMIT is called a refusal", "outbox/accept/accept.go",
 		one(`	case errors.Is(err, groupcommit.ErrFull):`,
-			`	case errors.Is(err, groupcommit.ErrFull), errors.Is(err, txn.ErrUnavailable):`),
+			`	case errors.Is(err, groupcommit.ErrFull), errors.Is(err, problem.ErrUnavailable):`),
 		"./outbox", "TestLostCommit/AcceptWithoutPatience/Applied",
 		`"nothing was stored, safe to retry" is not known after a COMMIT whose reply was lost`,
 	},
@@ -67,15 +67,15 @@ var table = []mutant{
 		"the driver knows what it sent, not what the server did",
 	},
 	{
-		"a refusal keeps the key", "outbox/internal/accept/insert.go",
+		"a refusal keeps the key", "outbox/accept/insert.go",
 		one(`!accepted[o.intentID] {`, `false {`),
 		"./outbox", "TestAccept/AnotherKeyForTheParcelIsRefusedAndLeavesNothing",
 		"a refusal has no effect",
 	},
 	{
-		"parcels are locked in any order", "outbox/internal/accept/insert.go",
+		"parcels are locked in any order", "outbox/accept/insert.go",
 		one(`pieces DESC, reference COLLATE "C"`, `pieces DESC`),
-		"./outbox/internal/accept", "TestParcelsAreLockedInOneOrder",
+		"./outbox/accept", "TestParcelsAreLockedInOneOrder",
 		"two batches that hold each other's next parcel deadlock",
 	},
 	{
@@ -97,15 +97,15 @@ var table = []mutant{
 		"a purged key must never buy a second label",
 	},
 	{
-		"answers of a batch are mixed up", "internal/platform/groupcommit/batcher.go",
+		"answers of a batch are mixed up", "internal/groupcommit/batcher.go",
 		one(`value: values[i]`, `value: values[len(batch)-1-i]`),
-		"./internal/platform/groupcommit", "TestBatcher/QueuedItemsShareOneFlushAndGetTheirOwnResult",
+		"./internal/groupcommit", "TestBatcher/QueuedItemsShareOneFlushAndGetTheirOwnResult",
 		"whoever shares a transaction must not get another caller's answer",
 	},
 
 	// Fingerprints and replays.
 	{
-		"late repeat without a look at the body", "outbox/internal/accept/replay.go",
+		"late repeat without a look at the body", "outbox/accept/replay.go",
 		one(`	case !sameBody:
 `, `	case !sameBody && s.keyPresent:
 `),
@@ -113,7 +113,7 @@ var table = []mutant{
 		"the fingerprint counts on every path",
 	},
 	{
-		"another caller gets the answer", "outbox/internal/accept/replay.go",
+		"another caller gets the answer", "outbox/accept/replay.go",
 		one(`	case !sameCaller:
 `, `	case !sameCaller && !sameBody:
 `),
@@ -121,21 +121,21 @@ var table = []mutant{
 		"nothing crosses callers",
 	},
 	{
-		"reads forget the caller", "outbox/internal/query/reader.go",
+		"reads forget the caller", "outbox/query/reader.go",
 		one(`.caller_id || '' = $1`, `.caller_id || $1 <> ''`),
 		"./outbox", "TestReadsAreTheCallersOwn",
 		"nothing crosses callers",
 	},
 	{
-		"the fingerprint forgets a member", "internal/order/fingerprint.go",
+		"the fingerprint forgets a member", "order/fingerprint.go",
 		one(`		LabelFormat:  string(r.format()),
 `, `		LabelFormat:  string(defaultLabelFormat),
 `),
-		"./internal/order", "TestFingerprintSeesEveryMember",
+		"./order", "TestFingerprintSeesEveryMember",
 		"another body would get the first one's answer",
 	},
 	{
-		"a started key is purged", "outbox/internal/maintenance/keys.go",
+		"a started key is purged", "outbox/maintenance/keys.go",
 		one(`WHERE state = 'completed' AND expires_at >= $2 AND expires_at < now()`,
 			`WHERE coalesce(expires_at, created_at + interval '1 day') BETWEEN $2 AND now()`),
 		"./outbox", "TestSweepKeys/NeverAStartedKeyHoweverOld",
@@ -169,13 +169,13 @@ var table = []mutant{
 		"a process that dies in the call would leave no doubt behind",
 	},
 	{
-		"the lease's end is not looked at before the send", "outbox/internal/purchase/attempt.go",
+		"the lease's end is not looked at before the send", "outbox/purchase/attempt.go",
 		one(`	case a.timeLeft() < a.timeout:`, `	case a.timeLeft() < -1<<62:`),
 		"./outbox", "TestCallIsNotBegunWithoutRoomInTheLease",
 		"the call would outlive its lease",
 	},
 	{
-		"the key's age is not looked at before the send", "outbox/internal/purchase/attempt.go",
+		"the key's age is not looked at before the send", "outbox/purchase/attempt.go",
 		one(`	case a.keyExpired():`, `	case false:`),
 		"./outbox", "TestAKeyIsNotTrustedLateInALongLease",
 		"the carrier would have forgotten the key that makes the call a repeat",
@@ -187,7 +187,7 @@ var table = []mutant{
 		"a slow machine would claim for ever, and never call",
 	},
 	{
-		"two callers' equal keys are one at the carrier", "outbox/internal/machine/key.go",
+		"two callers' equal keys are one at the carrier", "outbox/machine/key.go",
 		one(`caller+":"+key`, `key`),
 		"./outbox", "TestAccept/EqualKeysOfTwoCallersAreTwoIntents",
 		"the second caller would get the first one's label",
@@ -220,13 +220,13 @@ var table = []mutant{
 		"after a lost answer nobody could ask the carrier about this very thing",
 	},
 	{
-		"an old preparation is asked for after a restore", "outbox/internal/purchase/restore.go",
+		"an old preparation is asked for after a restore", "outbox/purchase/restore.go",
 		one(`	c.Order.RemoteID = ""`, ``),
 		"./outbox", "TestTwoSteps/AfterARestore/AnOldPreparationIsNotAskedFor",
 		"what was bought since is hidden behind what was not",
 	},
 	{
-		"a key is called again after a restore, whatever it was then", "outbox/internal/purchase/restore.go",
+		"a key is called again after a restore, whatever it was then", "outbox/purchase/restore.go",
 		one(` && !machine.ReplaysFailures(caps) && !twoSteps`, ``),
 		"./outbox", "TestFailuresThatStayWithTheKey/AfterARestoreAnEarlierKeyIsNotCalledAgain",
 		"the carrier may know the order under a later key",
@@ -270,7 +270,7 @@ var table = []mutant{
 		"an error is no proof that nothing was bought",
 	},
 	{
-		"a refusal after an unknown is final", "outbox/internal/machine/call.go",
+		"a refusal after an unknown is final", "outbox/machine/call.go",
 		one(`	if before.OpenCalls == 0 {
 		return Conclusion{State: Rejected`, `	if before.OpenCalls >= 0 {
 		return Conclusion{State: Rejected`),
@@ -278,17 +278,17 @@ var table = []mutant{
 		"it says nothing of the earlier call",
 	},
 	{
-		"unknown is filed as failed", "outbox/internal/machine/call.go",
+		"unknown is filed as failed", "outbox/machine/call.go",
 		one(`	case before.Spent()+1 >= policy.MaxCalls:
 		return doubt(caps, AttemptsSpent)`, `	case before.Spent()+1 >= policy.MaxCalls:
 		return Conclusion{State: Failed, Reason: AttemptsSpent, Follow: Stop}`),
-		"./outbox/internal/machine", "TestConcludeCall/unknown,_keyed,_spent",
+		"./outbox/machine", "TestConcludeCall/unknown,_keyed,_spent",
 		"the label may exist",
 	},
 
 	// What follows an unknown.
 	{
-		"blind resend", "outbox/internal/machine/plan.go",
+		"blind resend", "outbox/machine/plan.go",
 		one(`Plan{Step: ReviewStep, Reason: NothingToAsk}`, `Plan{Step: CallStep, Reason: SameKeyRepeat}`),
 		"./outbox", "TestTakeover/Blind/Charged=yes",
 		"nobody can tell a repeat from an order",
@@ -300,7 +300,7 @@ var table = []mutant{
 		"a carrier that has forgotten the key sells again",
 	},
 	{
-		"the quiet period is not waited for", "outbox/internal/machine/lookup.go",
+		"the quiet period is not waited for", "outbox/machine/lookup.go",
 		one(` &&
 		p.Now.Sub(p.LastCallUntil) >= lookup.QuietPeriod()`, ``),
 		"./outbox", "TestTakeoverWaitsForASleeper",
@@ -309,13 +309,13 @@ var table = []mutant{
 	{
 		"the quiet period without the lag", "carrier/carrier.go",
 		one(`return l.Processing + l.Lag`, `return l.Processing`),
-		"./outbox/internal/machine", "TestQuietPeriodSeen/a_moment_too_soon",
+		"./outbox/machine", "TestQuietPeriodSeen/a_moment_too_soon",
 		"what was bought a moment ago is not shown yet",
 	},
 	{
-		"one empty look-up proves absence", "outbox/internal/machine/lookup.go",
+		"one empty look-up proves absence", "outbox/machine/lookup.go",
 		one(`p.EmptyLookups+1 >= policy.MinLookups && `, ``),
-		"./outbox/internal/machine", "TestQuietPeriodSeen/one_look-up_is_not_enough",
+		"./outbox/machine", "TestQuietPeriodSeen/one_look-up_is_not_enough",
 		"an index may forget for a moment",
 	},
 	{
@@ -325,33 +325,33 @@ var table = []mutant{
 		"the sleeper may send after the look-ups",
 	},
 	{
-		"whatever bears the reference is adopted", "outbox/internal/machine/lookup.go",
+		"whatever bears the reference is adopted", "outbox/machine/lookup.go",
 		one(`		case !matches(ship, ref, label):
 			reason = LookupFoundOther
 `, ``),
-		"./outbox/internal/machine", "TestConcludeLookup/another_weight",
+		"./outbox/machine", "TestConcludeLookup/another_weight",
 		"references are not unique everywhere",
 	},
 	{
-		"a call without a key is looked up by key", "outbox/internal/machine/plan.go",
+		"a call without a key is looked up by key", "outbox/machine/plan.go",
 		one(` && (p.WithKey || !caps.Lookup.ByKey)`, ``),
 		"./outbox", "TestLookupByKey/ACallWithoutAKeyIsNotLookedUp",
 		"the carrier would report no such key for a label that it sold",
 	},
 	{
-		"the last missed search allows a purchase", "outbox/internal/machine/search.go",
+		"the last missed search allows a purchase", "outbox/machine/search.go",
 		one(`c := s.end(SearchesSpent)`, `c := SearchConclusion{Conclusion: Conclusion{State: Pending, Closes: 1}}`),
 		"./outbox", "TestSearchMissesNeverAllowAPurchase/Missed",
 		"a search proves only presence",
 	},
 	{
-		"a requested void allows a replacement", "outbox/internal/search/state.go",
+		"a requested void allows a replacement", "outbox/search/state.go",
 		one(`return machine.CancellationPending`, `return machine.CancellationConfirmed`),
 		"./outbox", "TestSearchReplacesOnlyAfterAConfirmedVoid",
 		"the first label may still be live",
 	},
 	{
-		"a match does not outdate a verdict", "outbox/internal/machine/search.go",
+		"a match does not outdate a verdict", "outbox/machine/search.go",
 		one(`c.Matched = true`, ``),
 		"./outbox", "TestOperatorSettlesDuringASearch/AMatchOutdatesTheVerdict",
 		"the operator decided before the label was found",
@@ -394,13 +394,13 @@ var table = []mutant{
 		"a second label may have been bought, and only an invoice would show it",
 	},
 	{
-		"sold otherwise than ordered, and bought again", "outbox/internal/machine/plan.go",
+		"sold otherwise than ordered, and bought again", "outbox/machine/plan.go",
 		one("case p.OpenCalls == 0 && p.Sold:", "case false:"),
 		"./outbox", "TestWhatIsSoldOtherwiseIsNotBoughtAgain",
 		"a word that was given before the label was known of would buy a second one",
 	},
 	{
-		"a dismissed label answers for a later call", "outbox/internal/purchase/lookup.go",
+		"a dismissed label answers for a later call", "outbox/purchase/lookup.go",
 		one(`slices.DeleteFunc(slices.Clone(found), a.Before.IsDismissed)`, `slices.Clip(found)`),
 		"./outbox", "TestADismissedLabelIsNoAnswer/Overlooked",
 		"what that call has bought would be charged, and nobody would know",
@@ -415,7 +415,7 @@ var table = []mutant{
 		"an adapter that shares a label between calls would race",
 	},
 	{
-		"an adapter's list is filtered in place", "outbox/internal/purchase/lookup.go",
+		"an adapter's list is filtered in place", "outbox/purchase/lookup.go",
 		one("slices.Clone(found)", "found"),
 		"./outbox", "TestAdapterResultsAreNotModified/Lookup",
 		"an adapter that caches its results would lose labels",
@@ -427,31 +427,31 @@ var table = []mutant{
 		"the label that was dismissed would come back for ever",
 	},
 	{
-		"a key that may have bought is given up", "outbox/internal/settle/dismissed.go",
+		"a key that may have bought is given up", "outbox/settle/dismissed.go",
 		one("(c.tracking_no IS NOT NULL OR c.carrier_code =", "(true OR c.carrier_code ="),
 		"./outbox", "TestAMismatchThatNobodyHasDealtWith",
 		"whoever takes silence for proof would buy a second label",
 	},
 	{
-		"settled while a look-up may decide", "outbox/internal/query/intent.go",
+		"settled while a look-up may decide", "outbox/query/intent.go",
 		one(`i.settled_by IS NOT DISTINCT FROM 'person'`, `i.state = 'in_doubt'`),
 		"./outbox", "TestSettle/IsRefusedWhileAJobCanDecide",
 		"a person's guess would overtake the carrier's response",
 	},
 	{
-		"what was found out about one call decides the next", "outbox/internal/settle/settle.go",
+		"what was found out about one call decides the next", "outbox/settle/settle.go",
 		one(`$3 IN (0, i.attempts)`, `$3::integer >= 0`),
 		"./outbox", "TestAVerdictIsOfOneDoubt",
 		"not bought, said of the first call, would buy again after the second",
 	},
 	{
-		"a second restore forgets the first", "outbox/internal/recovery/recovery.go",
+		"a second restore forgets the first", "outbox/recovery/recovery.go",
 		one(`UPDATE recoveries SET ended_at = 'infinity'`, `UPDATE recoveries SET ended_at = clock_timestamp()`),
 		"./outbox", "TestASecondRestoreForgetsNoFirst",
 		"a key that the carrier has forgotten would be trusted",
 	},
 	{
-		"lost jobs are not rung again", "outbox/internal/jobs/orphans.go",
+		"lost jobs are not rung again", "outbox/jobs/orphans.go",
 		one(`WHERE expires_at IS NULL AND`, `WHERE expires_at IS NULL AND false AND`),
 		"./outbox", "TestRing/EveryUnfinishedIntentGetsALostJobBack",
 		"an intent whose job is lost would wait for ever",
@@ -464,13 +464,13 @@ var table = []mutant{
 		"the label would stay paid",
 	},
 	{
-		"cancelled with a call open", "outbox/internal/machine/conclusion.go",
+		"cancelled with a call open", "outbox/machine/conclusion.go",
 		one(`p.OpenCalls > 0 || p.Sold`, `p.Sold`),
 		"./outbox", "TestCancel/AfterALostResponse/Keyed",
 		"nobody would learn of the label",
 	},
 	{
-		"failover after an unknown outcome", "outbox/internal/machine/call.go",
+		"failover after an unknown outcome", "outbox/machine/call.go",
 		[]edit{
 			{` && res.Outcome != carrier.Unknown`, ``},
 			{`c.markChoice(before, res)`, `Conclusion{Closes: 1, Evidence: c.Evidence}.drop(ChoiceRefused)`},
@@ -487,7 +487,7 @@ var table = []mutant{
 
 	// Choices.
 	{
-		"choice: a move while a call is open", "outbox/internal/machine/choice.go",
+		"choice: a move while a call is open", "outbox/machine/choice.go",
 		[]edit{
 			{`p.State == Pending && p.OpenCalls == 0 &&`, `p.State == Pending &&`},
 			{`Move: true,`, `Move: true, Closes: AllCalls,`},
@@ -496,7 +496,7 @@ var table = []mutant{
 		"two carriers could charge",
 	},
 	{
-		"choice: no return to an earlier one", "outbox/internal/machine/choice.go",
+		"choice: no return to an earlier one", "outbox/machine/choice.go",
 		one(`from == to ||`, `from >= to ||`),
 		"./outbox", "TestQueuedOrderReturnsToAResumedAccount",
 		"a short pause would leave the order with the dearer choice",
@@ -514,13 +514,13 @@ var table = []mutant{
 		"an order could alternate between two failing choices for ever",
 	},
 	{
-		"choice: a refusal leaves it eligible", "outbox/internal/machine/choice.go",
+		"choice: a refusal leaves it eligible", "outbox/machine/choice.go",
 		one(`return c.drop(ChoiceRefused)`, `return c.drop("")`),
 		"./outbox", "TestRefusedChoiceIsNotTriedAgain",
 		"the same refusal would be requested again and again",
 	},
 	{
-		"choice: a move to a held account", "outbox/internal/purchase/failover.go",
+		"choice: a move to a held account", "outbox/purchase/failover.go",
 		one(`return all.Current, false`, `return route[len(route)-1], false`),
 		"./outbox", "TestOrderNeverMovesToAHeldAccount/sim",
 		"the order would leave its preferred choice for one that cannot sell either",
@@ -534,15 +534,15 @@ var table = []mutant{
 
 	// Positions.
 	{
-		"position: it passes an open transaction", "internal/platform/position/horizon.go",
+		"position: it passes an open transaction", "internal/position/horizon.go",
 		one(`next.writers[id], settled = since, earlier(settled, since)`, `next.writers[id] = since`),
-		"./internal/platform/position", "TestPositionWaitsForAnOpenWriter",
+		"./internal/position", "TestPositionWaitsForAnOpenWriter",
 		"Kafka would get a parcel's events out of order, and a limit would miss a call in flight",
 	},
 	{
-		"position: no scan follows the first", "internal/platform/position/tracker.go",
+		"position: no scan follows the first", "internal/position/tracker.go",
 		one(`due := !t.now().Before(t.scanAt)`, `due := t.scanAt.IsZero()`),
-		"./internal/worker/riverpatch", "TestFetchesKeepTheirOrderBehindDeadJobs",
+		"./app/worker/riverpatch", "TestFetchesKeepTheirOrderBehindDeadJobs",
 		"a retried job would never be fetched",
 	},
 	{
@@ -625,13 +625,13 @@ var table = []mutant{
 
 	// After buying.
 	{
-		"a reprint does not wait for the version before", "outbox/internal/accept/reprint.go",
+		"a reprint does not wait for the version before", "outbox/accept/reprint.go",
 		one(`err == nil && !allowed`, `err == nil && allowed && !allowed`),
-		"./internal/transport/httpapi", "TestReprint/WaitsForTheEndOfTheVersionBefore",
+		"./app/httpapi", "TestReprint/WaitsForTheEndOfTheVersionBefore",
 		"both versions could be bought for one box",
 	},
 	{
-		"the label before is voided when the next is ordered", "outbox/internal/accept/accept.go",
+		"the label before is voided when the next is ordered", "outbox/accept/accept.go",
 		[]edit{
 			{`	if err := deleteUnusedKeys(ctx, tx, keyed, accepted); err != nil {
 		return nil, err
@@ -653,9 +653,9 @@ var table = []mutant{
 	}
 `},
 			{`	"waybill/outbox/internal/txn"
-`, `	"waybill/outbox/internal/query"
+`, `	"waybill/outbox/query"
 	"waybill/outbox/internal/txn"
-	"waybill/outbox/internal/void"
+	"waybill/outbox/void"
 `},
 		},
 		"./outbox", "TestReprintVoidsThePreviousLabel/OnceItIsBoughtAndNeverBefore",
@@ -679,25 +679,25 @@ var table = []mutant{
 		"a process that dies between the two would leave both labels live",
 	},
 	{
-		"a void has the key of a purchase", "outbox/internal/void/store.go",
+		"a void has the key of a purchase", "outbox/void/store.go",
 		one(`"carrier::void:" + caller + ":" + key`, `"carrier:" + caller + ":" + key + ":void"`),
 		"./outbox", "TestVoid/HasAKeyOfItsOwn",
 		"callers choose their keys, and may have ordered under this one",
 	},
 	{
-		"a settlement's key is another's", "outbox/internal/settle/key.go",
+		"a settlement's key is another's", "outbox/settle/key.go",
 		one(`case !sameRequest:`, `case false:`),
-		"./internal/transport/httpapi", "TestSettle/AnotherBodyOrIntentUnderTheKeyIsRefused",
+		"./app/httpapi", "TestSettle/AnotherBodyOrIntentUnderTheKeyIsRefused",
 		"another decision would be told that it was carried out",
 	},
 	{
-		"a void without an answer is a void", "outbox/internal/void/voider.go",
+		"a void without an answer is a void", "outbox/void/voider.go",
 		one(`	case carrier.Voided:`, `	case carrier.Voided, carrier.VoidUnknown:`),
 		"./outbox", "TestVoid/IsAskedAgainUntilTheCarrierSaysWhatBecameOfIt",
 		"the label would be charged for and believed to be void",
 	},
 	{
-		"a refused void is asked for again", "outbox/internal/void/void.go",
+		"a refused void is asked for again", "outbox/void/void.go",
 		one(`l.VoidState == None || `, `l.VoidState == None || l.VoidState == Refused || `),
 		"./outbox", "TestVoid/TellsWhyItIsRefusedAndStaysSo",
 		"a repeat of a DELETE would have another effect than the first",
@@ -796,13 +796,13 @@ var table = []mutant{
 
 	// Labels that cannot be stored.
 	{
-		"a refused label counts as a sale", "outbox/internal/purchase/unstored.go",
+		"a refused label counts as a sale", "outbox/purchase/unstored.go",
 		one(`= policy.NeedsReview, codeNotStored`, `= policy.Sold, codeNotStored`),
 		"./outbox", "TestRefusedLabelsUseTheDoubtBudget/TheLabelIsRefused",
 		"a blind account would buy its whole backlog and lose it",
 	},
 	{
-		"a waiting label loses its permit", "outbox/internal/purchase/unstored.go",
+		"a waiting label loses its permit", "outbox/purchase/unstored.go",
 		one(`defer a.pass.Permit.Hold(ctx, ticketKey(&a.Lease.IntentID))()`, `a.pass.Permit.Hold(ctx, ticketKey(&a.Lease.IntentID))()`),
 		"./outbox", "TestALabelThatWaitsToBeStoredKeepsItsPlaceInFlight/MissingPrivilege",
 		"more labels would be bought after every lease",
@@ -810,19 +810,19 @@ var table = []mutant{
 
 	// Restores and upgrades.
 	{
-		"a recovery looks up no later version", "outbox/internal/recovery/plan.go",
+		"a recovery looks up no later version", "outbox/recovery/plan.go",
 		one(`versionsAhead = 3`, `versionsAhead = 0`),
 		"./outbox", "TestRestoreAtAnyPoint",
 		"a version that had failed would be bought beside its replacement",
 	},
 	{
-		"a lost call is looked up at one choice only", "outbox/internal/purchase/restore.go",
+		"a lost call is looked up at one choice only", "outbox/purchase/restore.go",
 		one(`c.Before.Elsewhere = len(elsewhere) > 0`, `c.Before.Elsewhere = len(elsewhere) < 0`),
 		"./outbox", "TestRestoreAtAnyPoint",
 		"an order that had failed over would be bought again",
 	},
 	{
-		"a reprint voids across a missing version", "outbox/internal/void/void.go",
+		"a reprint voids across a missing version", "outbox/void/void.go",
 		one(`), false)`, `), false) AND false`),
 		"./outbox", "TestRecoveryOfVersions/AMissingVersionKeepsTheOneBeforeIt",
 		"a label that is on a parcel would be voided",
@@ -866,13 +866,13 @@ var table = []mutant{
 		"a whole wave may have been released",
 	},
 	{
-		"an outage uses attempts", "outbox/internal/machine/blame.go",
+		"an outage uses attempts", "outbox/machine/blame.go",
 		one(`p.sinceFirstCall() < outagePatience`, `false`),
-		"./outbox/internal/machine", "TestBlame/FailuresInAnOutage",
+		"./outbox/machine", "TestBlame/FailuresInAnOutage",
 		"the orders that test an account would fail",
 	},
 	{
-		"a partial outage rejects orders", "outbox/internal/purchase/blame.go",
+		"a partial outage rejects orders", "outbox/purchase/blame.go",
 		one(` && a.pass.Permit.Degraded`, ` && false`),
 		"./outbox", "TestASaleDuringAPartialOutageRejectsNoOrder",
 		"one lucky sale would blame a valid order",
@@ -890,13 +890,13 @@ var table = []mutant{
 		"the first orders of an outage would be rejected",
 	},
 	{
-		"an order fails although a response claimed a sale", "outbox/internal/machine/lookup.go",
+		"an order fails although a response claimed a sale", "outbox/machine/lookup.go",
 		one(`case p.Unreadable || p.Sold:`, `case p.Sold:`),
-		"./outbox/internal/machine", "TestConcludeEmptyLookup",
+		"./outbox/machine", "TestConcludeEmptyLookup",
 		"its caller would buy a second label",
 	},
 	{
-		"the ship date moves while a call is open", "outbox/internal/purchase/plan.go",
+		"the ship date moves while a call is open", "outbox/purchase/plan.go",
 		one(`case isNew && (payerUnchecked`, `case (payerUnchecked`),
 		"./outbox", "TestShipDate/StaysWhileACallIsOpen",
 		"the carrier would not recognise the repeat",
@@ -910,7 +910,7 @@ var table = []mutant{
 
 	// Doubt.
 	{
-		"a doubt uses no budget", "outbox/internal/purchase/blame.go",
+		"a doubt uses no budget", "outbox/purchase/blame.go",
 		one(`return policy.NeedsReview`, `return policy.Lost`),
 		"./outbox", "TestOverItsDoubtBudgetAnAccountGetsNoOrders",
 		"an outage would send every order to manual review",
@@ -934,7 +934,7 @@ var table = []mutant{
 		"one bad order would move the others to another carrier",
 	},
 	{
-		"an order's last call is the trial", "outbox/internal/purchase/router.go",
+		"an order's last call is the trial", "outbox/purchase/router.go",
 		one(`t.Need, t.Route, trial = policy.LastCall, nil, false`, `trial = false`),
 		"./outbox", "TestAnOrdersLastCallIsNotSpentOnATrial/AnotherOrderTestsTheAccount",
 		"a short outage would fail the few waiting orders",
@@ -952,85 +952,85 @@ var table = []mutant{
 		"a long outage would cost an order every 30 seconds",
 	},
 	{
-		"an order is shipped anyway after a restore", "outbox/internal/machine/risk.go",
+		"an order is shipped anyway after a restore", "outbox/machine/risk.go",
 		one(` && !s.Restored && `, ` && `),
 		"./outbox", "TestShipAnywayHasLimits/LostWithARestore",
 		"its label may be on a parcel",
 	},
 	{
-		"a recovery leaves an order in review alone", "outbox/internal/recovery/recovery.go",
+		"a recovery leaves an order in review alone", "outbox/recovery/recovery.go",
 		one(`SET settled_by = 'lookup' WHERE`, `SET settled_by = 'person' WHERE`),
 		"./outbox", "TestRestoreFindsTheLabelOfALostSettlement",
 		"an order that was settled after the backup would be bought again",
 	},
 	{
-		"a recovery delivers one of two labels", "outbox/internal/machine/search.go",
+		"a recovery delivers one of two labels", "outbox/machine/search.go",
 		one(` || s.SoldTwice`, ``),
 		"./outbox", "TestRestoreNeverDeliversTheLabelThatWasGivenUp/BlindAlternative/LostEntirely",
 		"the caller would get a label that is not on the parcel",
 	},
 	{
-		"a verdict records no risk", "outbox/internal/settle/settle.go",
+		"a verdict records no risk", "outbox/settle/settle.go",
 		one(`if s.Verdict != Bought { //`, `if false { //`),
 		"./outbox", "TestRiskedLabelIsVoided/TryAgainSearch",
 		"the first label would stay live",
 	},
 	{
-		"a replaced order records no risk", "outbox/internal/settle/replaced.go",
+		"a replaced order records no risk", "outbox/settle/replaced.go",
 		one(`tx, intentID, ByCaller`, `tx, uuid.Nil, ByCaller`),
 		"./outbox", "TestRiskedLabelIsVoided/ReplacedSearch",
 		"the first label would stay live",
 	},
 	{
-		"a replaced order need not be cancelled", "outbox/internal/recovery/concern.go",
+		"a replaced order need not be cancelled", "outbox/recovery/concern.go",
 		one(` AND i.cancelled_by IS NOT NULL`, ``),
 		"./outbox", "TestRiskedLabelIsVoided/ReplacedSearch",
 		"both versions could be delivered",
 	},
 	{
-		"a replaced order frees its parcel after a restore", "outbox/internal/recovery/concern.go",
+		"a replaced order frees its parcel after a restore", "outbox/recovery/concern.go",
 		one(`+ ConcernsSQL +`, `+ "false" +`),
 		"./outbox", "TestReplacedOrderAndARestore/Concerned",
 		"its label may be on the parcel",
 	},
 	{
-		"a replaced order ends although a label was shown", "outbox/internal/settle/replaced.go",
+		"a replaced order ends although a label was shown", "outbox/settle/replaced.go",
 		one(`+ saleShown +`, `+ "false" +`),
 		"./outbox", "TestReplacedOrderStaysInReviewIfALabelWasShown",
 		"nobody could record that label any more",
 	},
 	{
-		"shipping anyway has no daily limit", "outbox/internal/search/risk.go",
+		"shipping anyway has no daily limit", "outbox/search/risk.go",
 		one(`risked+cents <= limit`, `risked >= 0`),
 		"./outbox", "TestShipAnywayHasLimits/DailyAmount",
 		"second charges would have no bound",
 	},
 	{
-		"a match is voided while its order is unfinished", "outbox/internal/search/pursuit.go",
+		"a match is voided while its order is unfinished", "outbox/search/pursuit.go",
 		one(`"i.intent_id IS NULL OR i.finished_at IS NOT NULL"`, `"true"`),
 		"./outbox", "TestShipAnywayVoidsTheFirstLabelWhenItAppears",
 		"it may be the label of the call in flight",
 	},
 	{
-		"a match is voided although it may be in use", "outbox/internal/machine/risk.go",
+		"a match is voided although it may be in use", "outbox/machine/risk.go",
 		one(`p.MayBeInUse || inconclusive`, `inconclusive`),
 		"./outbox", "TestShipAnywayVoidsNothingAfterASettlement",
 		"an operator may have printed it",
 	},
 	{
-		"the delivered label is voided under another number", "outbox/internal/machine/risk.go",
+		"the delivered label is voided under another number", "outbox/machine/risk.go",
 		one(`distinct := p.Delivered == "" ||`, `distinct := true ||`),
 		"./outbox", "TestShipAnywayVoidsNothingThatMayBeOnTheParcel/DeliveredLabelUnderAnotherNumber",
 		"the parcel would travel with a void label",
 	},
 	{
-		"ending a review closes its call", "outbox/internal/machine/reconsider.go",
+		"ending a review closes its call", "outbox/machine/reconsider.go",
 		one(`c.Streak = p.Streak`, `c.Streak, c.Closes = p.Streak, AllCalls`),
 		"./outbox", "TestReviewEndsWhenTheAccountReturns/Lookup",
 		"a paid label would be bought again",
 	},
 	{
-		"downtime counts against a search", "outbox/internal/search/store.go",
+		"downtime counts against a search", "outbox/search/store.go",
 		one(`late, s.Elapsed-late`, `0*late, s.Elapsed`),
 		"./outbox", "TestDowntimeUsesUpNoSearch",
 		"a weekend without workers would end every search",
@@ -1044,25 +1044,25 @@ var table = []mutant{
 		"a long throttle would abandon refunds",
 	},
 	{
-		"our own request limit counts", "outbox/internal/purchase/requests.go",
+		"our own request limit counts", "outbox/purchase/requests.go",
 		one(`refused.Store(true)`, `refused.Store(false)`),
 		"./outbox", "TestVoidRetries/IgnoreTheRequestLimit",
 		"the carrier never saw the request",
 	},
 	{
-		"a repeated void keeps its failures", "outbox/internal/void/store.go",
+		"a repeated void keeps its failures", "outbox/void/store.go",
 		one(`void_failures = 0, `, ``),
 		"./outbox", "TestVoid/EndsInDoubtAfterItsLastAttemptAndCanBeAskedForAgain",
 		"it would get one attempt",
 	},
 	{
-		"a void that waited for months is sent", "outbox/internal/void/voider.go",
+		"a void that waited for months is sent", "outbox/void/voider.go",
 		one(`case p.reusable:`, `case p.requestedLate:`),
 		"./outbox", "TestVoidRetries/EndWhenTheNumberMayBeAnothers",
 		"it could void another parcel's label",
 	},
 	{
-		"an unsent void fails a close", "outbox/internal/manifest/step.go",
+		"an unsent void fails a close", "outbox/manifest/step.go",
 		one(`l.voidFailures > 0`, `l.voidFailures >= 0`),
 		"./outbox", "TestClosingAWholeAccount/FailsForALateHoldOrAVoidThatNeverEnds",
 		"our own queue would fail the manifest",
@@ -1082,37 +1082,37 @@ var table = []mutant{
 
 	// New orders during a recovery.
 	{
-		"a fast clock makes a lost order new", "outbox/internal/recovery/concern.go",
+		"a fast clock makes a lost order new", "outbox/recovery/concern.go",
 		one(`sent.at > r.began_at + `, `sent.at > r.began_at - `),
 		"./outbox", "TestNewOrdersDuringARecovery/OnlyATimeAfterTheAllowanceCounts",
 		"a parcel would have two live labels",
 	},
 	{
-		"a changed time of first sending is believed", "outbox/internal/recovery/concern.go",
+		"a changed time of first sending is believed", "outbox/recovery/concern.go",
 		one(`WHERE x.caller_id = i.caller_id AND`, `WHERE false AND`),
 		"./outbox", "TestNewOrdersDuringARecovery/ARetryProtectsAnOrderThatIsStillWaiting",
 		"a parcel would have two live labels",
 	},
 	{
-		"a declaration covers earlier orders", "outbox/internal/recovery/concern.go",
+		"a declaration covers earlier orders", "outbox/recovery/concern.go",
 		one(` AND d.declared_at < i.created_at`, ``),
 		"./outbox", "TestNewOrdersDuringARecovery/ADeclarationCoversOnlyLaterOrdersOfItsCaller",
 		"a parcel would have two live labels",
 	},
 	{
-		"a declaration outlives a second restore", "outbox/internal/recovery/concern.go",
+		"a declaration outlives a second restore", "outbox/recovery/concern.go",
 		one(`d.recovery_id = r.recovery_id AND `, ``),
 		"./outbox", "TestNewOrdersDuringARecovery/ASecondRestoreConcernsWhatWasNewToTheFirst",
 		"a parcel would have two live labels",
 	},
 	{
-		"a declaration outweighs a stated time", "outbox/internal/recovery/concern.go",
+		"a declaration outweighs a stated time", "outbox/recovery/concern.go",
 		one(`r.began_at THEN false`, `r.began_at AND false THEN false`),
 		"./outbox", "TestNewOrdersDuringARecovery/EvidenceOutweighsADeclaration",
 		"a parcel would have two live labels",
 	},
 	{
-		"a new version ignores its lost predecessor", "outbox/internal/recovery/concern.go",
+		"a new version ignores its lost predecessor", "outbox/recovery/concern.go",
 		one(`(i.label_version = 1 OR`, `(true OR`),
 		"./outbox", "TestNewOrdersDuringARecovery/ANewVersionOfALostLabel",
 		"a parcel would have two live labels",
@@ -1120,31 +1120,31 @@ var table = []mutant{
 
 	// Automatic voids.
 	{
-		"an automatic void is sent without a fresh check", "outbox/internal/void/automatic.go",
+		"an automatic void is sent without a fresh check", "outbox/void/automatic.go",
 		one(`v.guard.Recheck(ctx, p.carrier, p.labelID, p.reached, deadline);`, `Obstacle(""), error(nil);`),
 		"./outbox", "TestAutomaticVoidsAmidChanges",
 		"a parcel in the mail would have a refunded label",
 	},
 	{
-		"an automatic void ignores a hold", "outbox/internal/tracking/autovoid.go",
+		"an automatic void ignores a hold", "outbox/tracking/autovoid.go",
 		one(`WHEN l.held THEN`, `WHEN false THEN`),
 		"./outbox", "TestAutomaticVoidsAmidChanges",
 		"a label that someone needs would be voided",
 	},
 	{
-		"an automatic void ignores a manifest", "outbox/internal/tracking/autovoid.go",
+		"an automatic void ignores a manifest", "outbox/tracking/autovoid.go",
 		one(`ml.left_off IS NULL OFFSET 0`, `false`),
 		"./outbox", "TestAutomaticVoidsAmidChanges",
 		"a parcel in the mail would have a refunded label",
 	},
 	{
-		"an automatic void ignores a pause", "outbox/internal/tracking/autovoid.go",
+		"an automatic void ignores a pause", "outbox/tracking/autovoid.go",
 		one(`a.paused_by IS NOT NULL`, `false`),
 		"./outbox", "TestAutomaticVoidsAmidChanges",
 		"an operator could not stop automatic voids",
 	},
 	{
-		"a void that may have succeeded is withdrawn", "outbox/internal/void/automatic.go",
+		"a void that may have succeeded is withdrawn", "outbox/void/automatic.go",
 		one(`case !p.reached ||`, `case true ||`),
 		"./outbox", "TestAutomaticVoidsAmidChanges",
 		"a voided label would be offered for shipping",

@@ -7,7 +7,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/outbox"
+	"waybill/outbox/machine"
 	"waybill/test/testdb"
 )
 
@@ -89,19 +89,19 @@ func (a addresses) run(t *testing.T) {
 	w.run(30*time.Second, time.Second, w.finished)
 	w.run(15*time.Minute, 5*time.Second, w.finished)
 
-	slowest := func(state outbox.State) time.Duration {
+	slowest := func(state machine.State) time.Duration {
 		return testdb.Value[time.Duration](t, w.db, `SELECT coalesce(max(finished_at - created_at), '0') FROM label_intents WHERE state = $1`, state)
 	}
-	sale, rejection := slowest(outbox.Purchased), slowest(outbox.Rejected)
+	sale, rejection := slowest(machine.Purchased), slowest(machine.Rejected)
 	t.Logf("rejected=%d failed=%d reviews=%d waiting=%d slowest_sale=%s slowest_rejection=%s",
-		w.count(outbox.Rejected), w.count(outbox.Failed), len(w.reviews), w.waiting, sale, rejection)
+		w.count(machine.Rejected), w.count(machine.Failed), len(w.reviews), w.waiting, sale, rejection)
 	w.checkLedgers()
 	require.Empty(t, w.reviews, "reviews")
 	require.LessOrEqual(t, sale, promptly, "slowest sale")
 	require.LessOrEqual(t, rejection, a.within, "slowest rejection")
 	statuses := map[string]int{good: http.StatusCreated, a.street: http.StatusUnprocessableEntity}
 	for _, s := range w.orders {
-		replay, err := w.box.Accept(t.Context(), s)
+		replay, err := w.box.Orders.Accept(t.Context(), s)
 		require.NoError(t, err)
 		require.Equal(t, statuses[s.Shipment.ShipTo.Street1], replay.Status, "order %s", s.Key)
 	}

@@ -15,7 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/carriertest"
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 )
 
 // failure is the form of an outage. The zero value is a healthy carrier.
@@ -36,13 +36,13 @@ const (
 	mostPurchasesFail failure = "most-purchases-503"
 )
 
-var simulatorFaults = map[failure]simserver.Faults{
+var simulatorFaults = map[failure]simulator.Faults{
 	allRoutes:       {Unavailable: true},
-	upstream:        {Rules: []simserver.Rule{{Fault: simserver.UpstreamOutage}}},
-	unexplained:     {Rules: []simserver.Rule{{Fault: simserver.UnexplainedOutage}}},
-	internalError:   {Rules: []simserver.Rule{{Fault: simserver.UnexplainedOutage}}},
-	shipperRefused:  {Rules: []simserver.Rule{{Fault: simserver.UpstreamOutage}}},
-	purchasesSlowly: {Rules: []simserver.Rule{{Fault: simserver.ErrorBeforeCharge}}},
+	upstream:        {Rules: []simulator.Rule{{Fault: simulator.UpstreamOutage}}},
+	unexplained:     {Rules: []simulator.Rule{{Fault: simulator.UnexplainedOutage}}},
+	internalError:   {Rules: []simulator.Rule{{Fault: simulator.UnexplainedOutage}}},
+	shipperRefused:  {Rules: []simulator.Rule{{Fault: simulator.UpstreamOutage}}},
+	purchasesSlowly: {Rules: []simulator.Rule{{Fault: simulator.ErrorBeforeCharge}}},
 }
 
 // latency is the simulated time that a purchase normally takes. Other requests take none.
@@ -51,7 +51,7 @@ const latency = 500 * time.Millisecond
 // gateway stands in front of the simulator. It keeps each purchase in flight until the simulated clock reaches its end.
 type gateway struct {
 	t       *testing.T
-	sim     *simserver.Server
+	sim     *simulator.Server
 	account account
 	now     func() time.Time
 	timeout time.Duration
@@ -75,7 +75,7 @@ type call struct {
 	release chan struct{}
 }
 
-func newGateway(t *testing.T, sim *simserver.Server, a account, now func() time.Time) *gateway {
+func newGateway(t *testing.T, sim *simulator.Server, a account, now func() time.Time) *gateway {
 	t.Helper()
 	g := &gateway{t: t, sim: sim, account: a, now: now, address: carriertest.Nowhere(t)}
 	g.listen()

@@ -11,8 +11,10 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/carrier/sim/simserver"
-	"waybill/outbox"
+	"waybill/outbox/accept"
+	"waybill/outbox/machine"
+	"waybill/outbox/query"
+	"waybill/simulator"
 )
 
 var (
@@ -133,7 +135,7 @@ func TestOrdersBehindABadBatchSell(t *testing.T) {
 	w := newWorld(t, atUPS)
 	w.gateway.subset.Store(newSubset(func(order int) failure { return map[bool]failure{true: purchasesFail}[order < bad] }))
 	for _, n := range []int{bad, behind} {
-		w.submit(n, good, func(s *outbox.Submission) { s.Shipment.ShipTo.Name = fmt.Sprint("Customer ", len(w.orders)) })
+		w.submit(n, good, func(s *accept.Submission) { s.Shipment.ShipTo.Name = fmt.Sprint("Customer ", len(w.orders)) })
 		w.run(2*time.Second, time.Second, nil)
 	}
 	w.run(time.Minute, time.Second, nil)
@@ -145,13 +147,13 @@ func TestAFaultEndsWithItsOnlyOrder(t *testing.T) {
 	w := newWorld(t, atUPS)
 	w.gateway.subset.Store(newSubset(func(int) failure { return shipperRefused }))
 	for _, confirmed := range []bool{false, true} {
-		w.submit(1, good, func(s *outbox.Submission) {
+		w.submit(1, good, func(s *accept.Submission) {
 			s.Shipment.ShipTo.Name, s.BuyBy = "Customer 0", w.now().Add(40*time.Second)
 		})
 		w.run(30*time.Second, 5*time.Second, nil)
 		require.True(t, w.hasFault())
 		w.run(30*time.Second, 5*time.Second, nil)
-		require.Equal(t, len(w.orders), w.count(outbox.Rejected))
+		require.Equal(t, len(w.orders), w.count(machine.Rejected))
 		require.Equal(t, confirmed, w.hasFault())
 	}
 }
@@ -216,8 +218,8 @@ func (h *history) wait(d time.Duration) {
 }
 
 // order submits orders that are random in everything but what makes them fail.
-func (h *history) order(n int, failing bool, changes ...func(*outbox.Submission)) {
-	h.w.submit(n, good, func(s *outbox.Submission) {
+func (h *history) order(n int, failing bool, changes ...func(*accept.Submission)) {
+	h.w.submit(n, good, func(s *accept.Submission) {
 		ship, town, isExpress := &s.Shipment, pick(h.rng, towns...), h.rng.IntN(3) == 0
 		if h.scope == oneService {
 			isExpress = failing
@@ -232,7 +234,7 @@ func (h *history) order(n int, failing bool, changes ...func(*outbox.Submission)
 			Name: fmt.Sprint("Customer ", len(h.affected)), Street1: good, City: town[0], State: town[1], PostalCode: town[2],
 			Country: "US", Phone: ship.ShipTo.Phone, Email: ship.ShipTo.Email,
 		}
-		s.CallerID, s.Priority = pick(h.rng, "shop", "shop", "outlet"), pick(h.rng, "", "", "", outbox.PriorityHigh)
+		s.CallerID, s.Priority = pick(h.rng, "shop", "shop", "outlet"), pick(h.rng, "", "", "", query.PriorityHigh)
 		for _, change := range changes {
 			change(s)
 		}
@@ -240,4 +242,4 @@ func (h *history) order(n int, failing bool, changes ...func(*outbox.Submission)
 	})
 }
 
-func (h *history) isBlind() bool { return h.account.mode == simserver.Blind }
+func (h *history) isBlind() bool { return h.account.mode == simulator.Blind }

@@ -9,7 +9,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
-	"waybill/outbox"
+	"waybill/outbox/machine"
 	"waybill/test/testdb"
 )
 
@@ -18,7 +18,7 @@ const aboutAMinute = 75 * time.Second
 // outcome is how an order ended. [world.checkLedgers] shows that the carriers agree.
 type outcome struct {
 	Order          int
-	State          outbox.State
+	State          machine.State
 	Carrier        string
 	Created, Ended time.Time
 }
@@ -49,7 +49,7 @@ func (h *history) check(t *testing.T) {
 		}
 	}
 	t.Logf("alternative=%t silence=%s rejected=%d failed=%d reviews=%d slowest_other=%s finished=%s", h.alternative, h.silence,
-		w.count(outbox.Rejected), w.count(outbox.Failed), len(w.reviews), slowest, w.now().Sub(h.repaired))
+		w.count(machine.Rejected), w.count(machine.Failed), len(w.reviews), slowest, w.now().Sub(h.repaired))
 	w.checkLedgers()
 	require.NotEmpty(t, w.gateway.subset.Load().purchases, "the gateway has recognised no order")
 	require.Zero(t, w.waiting, "orders that still wait an hour after the repair")
@@ -71,7 +71,7 @@ func (h *history) checkOthers(t *testing.T, others []outcome) {
 	}
 	var switched int
 	for _, o := range others {
-		require.Equal(t, outbox.Purchased, o.State, "order %d", o.Order)
+		require.Equal(t, machine.Purchased, o.State, "order %d", o.Order)
 		require.LessOrEqual(t, o.took(), limit, "order %d, %s into the failure", o.Order, o.Created.Sub(h.began))
 		if o.Carrier == spare.name && (h.scope == oneOrder || o.Created.Sub(others[0].Created) > limit) {
 			switched++
@@ -93,9 +93,9 @@ func (h *history) checkAffected(t *testing.T, affected []outcome) {
 	for _, o := range affected {
 		switch {
 		case unclear && sells && o.Carrier != spare.name && h.repaired.Sub(o.Created) > aboutAMinute:
-			require.Equal(t, outbox.Rejected, o.State, "order %d", o.Order)
+			require.Equal(t, machine.Rejected, o.State, "order %d", o.Order)
 			require.LessOrEqual(t, o.took(), aboutAMinute, "the rejection of order %d", o.Order)
-		case o.State == outbox.Rejected && (!unclear || h.scope == randomShare):
+		case o.State == machine.Rejected && (!unclear || h.scope == randomShare):
 			require.GreaterOrEqual(t, o.took(), 10*time.Minute, "the rejection of order %d", o.Order)
 		}
 		if h.scope == oneOrder && h.failure == internalError && sells {
@@ -104,7 +104,7 @@ func (h *history) checkAffected(t *testing.T, affected []outcome) {
 		if chargeable := slices.Contains([]failure{purchasesFail, purchasesSlowly, purchasesHang}, h.failure); chargeable && !slices.Contains(keyedAccounts, h.account) {
 			require.LessOrEqual(t, h.w.gateway.subset.Load().purchases[o.Order], 3, "the calls of order %d", o.Order)
 		}
-		if o.State == outbox.Purchased {
+		if o.State == machine.Purchased {
 			require.LessOrEqual(t, o.Ended.Sub(h.repaired), resume, "the wait of order %d after the repair", o.Order)
 		}
 	}
@@ -129,5 +129,5 @@ func (h *history) checkCost(t *testing.T) {
 	if h.ahead < 3 && h.hasKind() {
 		allowed += 2 // Two orders do not show that their kind fails.
 	}
-	require.LessOrEqual(t, h.w.count(outbox.Failed), allowed, "failed orders")
+	require.LessOrEqual(t, h.w.count(machine.Failed), allowed, "failed orders")
 }

@@ -8,7 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/outbox"
+	"waybill/outbox/accept"
+	"waybill/outbox/machine"
 	"waybill/test/testdb"
 )
 
@@ -28,7 +29,7 @@ func TestARecoveredKindDoesNotWaitForAnother(t *testing.T) {
 			w.gateway.subset.Store(newSubset(func(order int) failure {
 				return map[bool]failure{true: purchasesFail}[h.affected[order] || order < tried && w.now().Before(h.repaired)]
 			}))
-			h.order(tried, false, func(s *outbox.Submission) { s.Shipment.ShipTo.State, s.Shipment.ShipTo.PostalCode = "CO", "80202" })
+			h.order(tried, false, func(s *accept.Submission) { s.Shipment.ShipTo.State, s.Shipment.ShipTo.PostalCode = "CO", "80202" })
 			h.wait(2 * time.Second)
 			h.order(3, false)
 			h.wait(10 * time.Second)
@@ -43,7 +44,7 @@ func TestARecoveredKindDoesNotWaitForAnother(t *testing.T) {
 			}
 			require.True(t, w.now().After(h.repaired), "the destination has not failed")
 			require.Equal(t, tried, sold())
-			require.Zero(t, w.count(outbox.Failed))
+			require.Zero(t, w.count(machine.Failed))
 		})
 	}
 }
@@ -64,6 +65,6 @@ func TestSetAsideOrdersSurviveAnOlderWorker(t *testing.T) {
 	h.change(func() { clear(h.affected) })
 	testdb.Exec(t, w.db, `UPDATE dispatch_accounts SET memory = memory - 'aside' - 'failed'`)
 	w.run(aboutAMinute, time.Second, w.finished)
-	require.Equal(t, len(w.orders), w.count(outbox.Purchased))
+	require.Equal(t, len(w.orders), w.count(machine.Purchased))
 	w.checkLedgers()
 }

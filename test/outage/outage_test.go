@@ -8,8 +8,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
-	"waybill/outbox"
+	"waybill/outbox/machine"
+	"waybill/simulator"
 )
 
 // traffic is the number of orders in each phase of an outage.
@@ -175,7 +175,7 @@ func (o outage) run(t *testing.T) {
 	w := newWorld(t, o.account)
 	inFlight := o.play(w)
 	repaired := w.now()
-	sales := func() []simserver.Entry { return w.gateway.sim.Entries()[o.traffic.sold:] }
+	sales := func() []simulator.Entry { return w.gateway.sim.Entries()[o.traffic.sold:] }
 	require.Equal(t, o.failure == mostPurchasesFail, len(sales()) > 0, "only a partial outage has sales")
 	w.run(o.resumeLimit(), time.Second, func() bool { return w.finished() || len(sales()) > 0 })
 	w.run(15*time.Minute, 5*time.Second, w.finished)
@@ -185,7 +185,7 @@ func (o outage) run(t *testing.T) {
 		after := sales()[0].At.Sub(repaired)
 		resumed, inTime = after.String(), after <= o.resumeLimit()
 	}
-	rejected, failed, reviews := w.count(outbox.Rejected), w.count(outbox.Failed), len(w.reviews)
+	rejected, failed, reviews := w.count(machine.Rejected), w.count(machine.Failed), len(w.reviews)
 	t.Logf("rejected=%d failed=%d reviews=%d waiting=%d resumed=%s", rejected, failed, reviews, w.waiting, resumed)
 	w.checkLedgers()
 	require.Zero(t, rejected, "rejected orders")
@@ -197,7 +197,7 @@ func (o outage) run(t *testing.T) {
 	require.Zero(t, w.waiting, "orders that still wait 15 minutes after the repair")
 	require.True(t, inTime || o.traffic.alternative, "sales must resume within %s", o.resumeLimit())
 	switch {
-	case o.account.mode != simserver.Blind:
+	case o.account.mode != simulator.Blind:
 		require.Zero(t, reviews, "reviews")
 	case o.traffic.alternative:
 		const doubtBudget = 10

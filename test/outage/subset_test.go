@@ -11,7 +11,7 @@ import (
 	"strconv"
 	"sync"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 )
 
 // These failures apply only to a subset of the orders.
@@ -63,7 +63,7 @@ func (s *subset) identify(r *http.Request, sells bool) (int, failure) {
 }
 
 // serve gives the simulator one request at a time, with that request's faults.
-func (s *subset) serve(sim *simserver.Server, w http.ResponseWriter, r *http.Request, order int, f failure) error {
+func (s *subset) serve(sim *simulator.Server, w http.ResponseWriter, r *http.Request, order int, f failure) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if err := sim.SetFaults(simulatorFaults[f]); err != nil {

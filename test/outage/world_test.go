@@ -18,10 +18,16 @@ import (
 	"go.uber.org/zap"
 
 	"waybill/carrier"
-	"waybill/carrier/sim/simbench"
-	"waybill/carrier/sim/simserver"
 	"waybill/outbox"
+	"waybill/outbox/accept"
+	"waybill/outbox/jobs"
+	"waybill/outbox/machine"
+	"waybill/outbox/purchase"
+	"waybill/outbox/query"
+	"waybill/outbox/search"
+	"waybill/simulator"
 	"waybill/test/accounts"
+	"waybill/test/simbench"
 	"waybill/test/testdb"
 	"waybill/test/testsim"
 )
@@ -32,14 +38,14 @@ type world struct {
 	*clock
 	t        *testing.T
 	gateway  *gateway
-	spare    *simserver.Server
+	spare    *simulator.Server
 	box      *outbox.Outbox
-	buyer    *outbox.Buyer
-	searcher *outbox.Searcher
+	buyer    *purchase.Worker
+	searcher *search.Searcher
 
 	// alternative makes new orders name the spare account as their second choice.
 	alternative bool
-	orders      []outbox.Submission
+	orders      []accept.Submission
 
 	// reviews holds the orders that have needed review at any time. waiting counts the other unfinished ones.
 	reviews map[string]bool
@@ -49,11 +55,11 @@ type world struct {
 func newWorld(t *testing.T, a account) *world {
 	t.Helper()
 	w := &world{t: t, clock: newClock(t), reviews: map[string]bool{}}
-	sim, _ := testsim.Start(t, simserver.Config{Now: w.now, Faults: simserver.Faults{Mode: a.mode}})
+	sim, _ := testsim.Start(t, simulator.Config{Now: w.now, Faults: simulator.Faults{Mode: a.mode}})
 	w.gateway = newGateway(t, sim, a, w.now)
 	var spareURL string
-	w.spare, spareURL = testsim.Start(t, simserver.Config{Now: w.now})
-	served, leases := map[string]outbox.Account{}, map[string]time.Duration{}
+	w.spare, spareURL = testsim.Start(t, simulator.Config{Now: w.now})
+	served, leases := map[string]purchase.Account{}, map[string]time.Duration{}
 	served[a.name], leases[a.name] = a.load(t, w.gateway.server.URL, w.now)
 	served[spare.name], leases[spare.name] = spare.load(t, spareURL, w.now)
 	w.gateway.timeout = served[a.name].Timeout
@@ -68,7 +74,7 @@ func newWorld(t *testing.T, a account) *world {
 		w.gateway.drain()
 		require.NoError(t, w.box.Close(ctx))
 	})
-	w.buyer, err = w.box.NewBuyer(served)
+	w.buyer, err = w.box.Purchases.NewWorker(served)
 	require.NoError(t, err)
 	w.searcher = w.box.NewSearcher(served)
 	return w
@@ -97,24 +103,24 @@ func (w *world) start(task func() error) {
 }
 
 // order submits n orders at once.
-func (w *world) order(n int, street string) { w.submit(n, street, func(*outbox.Submission) {}) }
+func (w *world) order(n int, street string) { w.submit(n, street, func(*accept.Submission) {}) }
 
-func (w *world) submit(n int, street string, change func(*outbox.Submission)) {
+func (w *world) submit(n int, street string, change func(*accept.Submission)) {
 	for range n {
 		id := len(w.orders) + 1
 		key := strconv.Itoa(id)
-		s := outbox.Submission{
+		s := accept.Submission{
 			CallerID: "shop", Key: key, RequestID: key, Fingerprint: sha256.Sum256([]byte(key)),
-			Parcel:  outbox.Parcel{OrderID: int64(id), ParcelNo: 1, LabelVersion: 1},
+			Parcel:  query.Parcel{OrderID: int64(id), ParcelNo: 1, LabelVersion: 1},
 			Carrier: w.gateway.account.name, Shipment: shipment(w.gateway.account, street),
 		}
 		if w.alternative {
-			s.Fallbacks = &outbox.Fallbacks{Choices: []outbox.Choice{{Carrier: spare.name, Shipment: shipment(spare, street)}}}
+			s.Fallbacks = &accept.Fallbacks{Choices: []accept.Choice{{Carrier: spare.name, Shipment: shipment(spare, street)}}}
 		}
 		change(&s)
 		w.orders = append(w.orders, s)
 		w.start(func() error {
-			_, err := w.box.Accept(w.t.Context(), s)
+			_, err := w.box.Orders.Accept(w.t.Context(), s)
 			return err
 		})
 	}
@@ -139,7 +145,7 @@ func (w *world) finished() bool { return w.waiting == 0 }
 func (w *world) step() bool {
 	ctx := w.t.Context()
 	responses := w.gateway.respond(w.now())
-	if w.gateway.account.mode == simserver.Blind {
+	if w.gateway.account.mode == simulator.Blind {
 		require.NoError(w.t, w.box.EnqueueSearches(ctx))
 	}
 	require.NoError(w.t, w.box.Dispatch(ctx))
@@ -162,18 +168,18 @@ func (w *world) startJobs() int {
 		UPDATE river_job SET state = 'running', attempt = coalesce(cardinality(errors), 0) + 1
 		WHERE kind IN ('buy_label', 'search_label') AND state IN ('available', 'scheduled') AND scheduled_at <= now()
 		RETURNING id, kind, queue, priority, attempt, errors, args AS encoded_args`)
-	jobs, err := pgx.CollectRows(rows, pgx.RowToAddrOfStructByNameLax[rivertype.JobRow])
+	due, err := pgx.CollectRows(rows, pgx.RowToAddrOfStructByNameLax[rivertype.JobRow])
 	require.NoError(w.t, err)
-	for _, job := range jobs {
+	for _, job := range due {
 		w.start(func() error {
-			if job.Kind == (outbox.BuyLabel{}).Kind() {
+			if job.Kind == (jobs.BuyLabel{}).Kind() {
 				return work(w, w.buyer, job)
 			}
 			return work(w, w.searcher, job)
 		})
 	}
 	w.gateway.active.Wait()
-	return len(jobs)
+	return len(due)
 }
 
 // work runs a job, and applies its result as River does.
@@ -195,7 +201,7 @@ func work[T river.JobArgs](w *world, worker river.Worker[T], row *rivertype.JobR
 	return err
 }
 
-func (w *world) count(state outbox.State) int {
+func (w *world) count(state machine.State) int {
 	return testdb.Value[int](w.t, w.db, `SELECT count(*) FROM label_intents WHERE state = $1`, state)
 }
 
@@ -206,5 +212,5 @@ func (w *world) checkLedgers() {
 		charged = append(charged, e.TrackingNo)
 	}
 	require.ElementsMatch(w.t, testdb.Column[string](w.t, w.db, `SELECT tracking_no FROM labels`), charged)
-	require.Len(w.t, charged, w.count(outbox.Purchased))
+	require.Len(w.t, charged, w.count(machine.Purchased))
 }

@@ -5,13 +5,15 @@ import (
 	"slices"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/order/wave"
-	"waybill/internal/records"
-	"waybill/outbox"
+	"waybill/internal/derived"
+	"waybill/order/records"
+	"waybill/order/wave"
+	"waybill/outbox/manifest"
+	"waybill/outbox/query"
 	"waybill/test/testdb"
 )
 
@@ -24,7 +26,7 @@ func (w *warehouse) checkDerived() {
 	if w.chance(5) {
 		w.upgrade()
 	}
-	for _, table := range append(w.box.DerivedTables(), wave.Candidates, records.StoredViews) {
+	for _, table := range []derived.Table{manifest.Unmanifested, manifest.Counts, wave.Candidates, records.StoredViews} {
 		if table.Batch = 1 + w.rng.IntN(40); w.chance(2) {
 			w.ok(table.Maintain(w.t.Context(), w.db))
 		}
@@ -69,7 +71,7 @@ func (w *warehouse) checkEndOfDay() {
 	ctx, scope, manifests := w.t.Context(), scopes["caller"], w.box.Manifests(catalog{w.account})
 	ready, err := manifests.Ready(ctx, scope, "", "")
 	require.NoError(w.t, err)
-	var want, got outbox.ManifestGroup
+	var want, got manifest.Group
 	for _, g := range ready.Groups {
 		got.Labels, got.Parcels = got.Labels+g.Labels, got.Parcels+g.Parcels
 	}
@@ -84,7 +86,7 @@ func (w *warehouse) checkEndOfDay() {
 	if w.chance(3) { // Only sometimes, because a failed manifest marks all its labels, which would hide a missing mark.
 		w.failManifestsByDate()
 	}
-	listed, _, err := manifests.List(ctx, scope, outbox.ManifestFilter{}, outbox.Page{Limit: 3})
+	listed, _, err := manifests.List(ctx, scope, manifest.Filter{}, query.Page{Limit: 3})
 	require.NoError(w.t, err)
 	for _, m := range listed {
 		whole, err := manifests.Get(ctx, scope, m.ID)
@@ -98,12 +100,12 @@ func (w *warehouse) failManifestsByDate() {
 	ctx, scope, manifests := w.t.Context(), scopes["caller"], w.box.Manifests(catalog{w.account})
 	var taken []uuid.UUID
 	for _, date := range testdb.Column[string](w.t, w.db, `SELECT DISTINCT request ->> 'ship_date' FROM label_intents`) {
-		m, _, err := manifests.Create(ctx, scope, outbox.ManifestRequest{Key: uuid.NewString(), Carrier: "sim", ShipDate: date})
+		m, _, err := manifests.Create(ctx, scope, manifest.Request{Key: uuid.New().String(), Carrier: "sim", ShipDate: date})
 		require.NoError(w.t, err)
 		for _, b := range m.Batches {
 			taken = append(taken, b.LabelIDs...)
 		}
-		for _, table := range w.box.DerivedTables() {
+		for _, table := range []derived.Table{manifest.Unmanifested, manifest.Counts} {
 			w.ok(table.Maintain(ctx, w.db))
 		}
 		w.ok(manifests.Cancel(ctx, scope, m.ID))

@@ -7,8 +7,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/internal/records"
-	"waybill/outbox"
+	"waybill/order/records"
+	"waybill/outbox/query"
 	"waybill/test/testdb"
 )
 
@@ -98,7 +98,7 @@ func TestACursorKeepsItsPlaceWhenItsLabelChanges(t *testing.T) {
 	t.Parallel()
 	w := newWarehouse(t, 0)
 	first, second := w.buy(&parcel{order: "1", no: 1}, 1), w.buy(&parcel{order: "1", no: 2}, 1)
-	filter, page := outbox.LabelFilter{Order: "1", ChangedFrom: time.Unix(0, 0)}, outbox.Page{Limit: 1}
+	filter, page := query.LabelFilter{Order: "1", ChangedFrom: time.Unix(0, 0)}, query.Page{Limit: 1}
 	for _, want := range []*version{first, second, first} {
 		labels, _, err := w.box.Labels(t.Context(), callerID, filter, page)
 		require.NoError(t, err)
@@ -107,5 +107,5 @@ func TestACursorKeepsItsPlaceWhenItsLabelChanges(t *testing.T) {
 		w.hold(first, "caller")
 	}
 	_, _, err := w.box.Labels(t.Context(), "other", filter, page)
-	require.ErrorIs(t, err, outbox.ErrNoSuchPlace)
+	require.ErrorIs(t, err, query.ErrNoSuchPlace)
 }

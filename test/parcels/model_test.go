@@ -3,8 +3,7 @@ package parcels
 import (
 	"maps"
 	"slices"
-
-	"github.com/google/uuid"
+	"uuid"
 )
 
 // parcel is the model of one box or shipment. Its versions are oldest first.

@@ -7,19 +7,23 @@ import (
 	"math/rand/v2"
 	"testing"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/zap"
 
-	"waybill/document"
-	"waybill/internal/order"
-	"waybill/internal/order/printing"
-	"waybill/internal/order/wave"
-	"waybill/internal/records"
+	"waybill/order"
+	"waybill/order/printing"
+	"waybill/order/records"
+	"waybill/order/wave"
 	"waybill/outbox"
+	"waybill/outbox/machine"
+	"waybill/outbox/manifest"
+	"waybill/outbox/purchase"
+	"waybill/outbox/void"
+	"waybill/storage/document"
 	"waybill/test"
 	"waybill/test/testdb"
 )
@@ -75,9 +79,9 @@ type warehouse struct {
 	orders     *order.Service
 	waves      wave.Service
 	records    records.Store
-	buyer      *outbox.Buyer
-	voider     *outbox.Voider
-	manifester *outbox.Manifester
+	buyer      *purchase.Worker
+	voider     *void.Voider
+	manifester *manifest.Sender
 
 	// mirror is built only from changed_from, up to polledAt. reads has each label's previous read.
 	mirror   map[uuid.UUID]labelRead
@@ -89,7 +93,7 @@ func newWarehouse(t *testing.T, seed uint64) *warehouse {
 	t.Helper()
 	db, ctx := testdb.New(t), context.WithoutCancel(t.Context())
 	box, err := outbox.New(ctx, db, outbox.Config{
-		Lease: time.Minute, Policy: outbox.Policy{MinSpacing: time.Nanosecond}, AcceptWait: time.Minute, ManualDispatch: true,
+		Lease: time.Minute, Policy: machine.Policy{MinSpacing: time.Nanosecond}, AcceptWait: time.Minute, ManualDispatch: true,
 		Logger: zap.NewNop(), Metrics: outbox.NewMetrics(prometheus.NewRegistry()), Now: time.Now,
 	})
 	require.NoError(t, err)
@@ -100,9 +104,9 @@ func newWarehouse(t *testing.T, seed uint64) *warehouse {
 		account: &account{voided: map[string]bool{}, forms: map[string]int{}},
 		mirror:  map[uuid.UUID]labelRead{}, reads: map[uuid.UUID]labelRead{}, polledAt: time.Unix(0, 0),
 	}
-	accounts := map[string]outbox.Account{"sim": {Carrier: w.account, Timeout: 20 * time.Second}}
+	accounts := map[string]purchase.Account{"sim": {Carrier: w.account, Timeout: 20 * time.Second}}
 	w.voider, w.manifester = box.NewVoider(accounts), box.NewManifester(accounts)
-	w.buyer, err = box.NewBuyer(accounts)
+	w.buyer, err = box.Purchases.NewWorker(accounts)
 	require.NoError(t, err)
 	// An account with a record of readable responses buys without a dispatcher.
 	testdb.Exec(t, db, `INSERT INTO dispatch_accounts (carrier, memory) VALUES ('sim', jsonb_build_object('trust', 2000, 'trust_at', now() + interval '1 day'))`)

@@ -6,15 +6,15 @@ import (
 	"slices"
 	"strings"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/internal/order/printing"
-	"waybill/internal/records"
-	"waybill/outbox"
+	"waybill/order/printing"
+	"waybill/order/records"
+	"waybill/outbox/query"
 	"waybill/test/testdb"
 )
 
@@ -31,7 +31,7 @@ type labelRead struct {
 	scanned           bool
 }
 
-func (w *warehouse) decode(l outbox.Label) (read labelRead) {
+func (w *warehouse) decode(l query.Label) (read labelRead) {
 	require.NoError(w.t, json.Unmarshal(l.EncodeCurrent(), &read))
 	slices.Sort(read.DoNotShip)
 	slices.Sort(read.NeedsConfirmation)
@@ -63,9 +63,9 @@ func (w *warehouse) requireListed(what string, intents []uuid.UUID, want func(*v
 
 // poll uses no overlap, because nothing runs at the same time. A change that is not recorded therefore stays missing.
 func (w *warehouse) poll() {
-	filter, page := outbox.LabelFilter{ChangedFrom: w.polledAt}, outbox.Page{Limit: 15}
+	filter, page := query.LabelFilter{ChangedFrom: w.polledAt}, query.Page{Limit: 15}
 	for more := true; more; {
-		var labels []outbox.Label
+		var labels []query.Label
 		var err error
 		labels, more, err = w.box.Labels(w.t.Context(), callerID, filter, page)
 		require.NoError(w.t, err)
@@ -77,11 +77,11 @@ func (w *warehouse) poll() {
 }
 
 func (w *warehouse) checkLabels() {
-	labels, _, err := w.box.Labels(w.t.Context(), callerID, outbox.LabelFilter{}, outbox.Page{Limit: 1000})
+	labels, _, err := w.box.Labels(w.t.Context(), callerID, query.LabelFilter{}, query.Page{Limit: 1000})
 	require.NoError(w.t, err)
 	require.Len(w.t, labels, len(w.versions(bought)))
 	for _, v := range w.versions(bought) {
-		l := labels[slices.IndexFunc(labels, func(l outbox.Label) bool { return l.ID == v.labelID })]
+		l := labels[slices.IndexFunc(labels, func(l query.Label) bool { return l.ID == v.labelID })]
 		want := labelRead{
 			Status: cmp.Or(strings.TrimSuffix(v.void, "refused"), "active"), Held: v.heldBy != "", Return: v.isReturn, Revision: l.Revision, scanned: v.scanned,
 			ReplacedBy: cmp.Or(last(v.later(live)), &version{}).labelID, DoNotShip: v.doNotShip(), NeedsConfirmation: v.needsConfirmation(),
@@ -131,11 +131,11 @@ func (w *warehouse) checkOrders() {
 	all := w.versions(always)
 	rows, err := w.records.Load(w.t.Context(), intentIDs(all), false)
 	require.NoError(w.t, err)
-	intents, _, err := w.box.Intents(w.t.Context(), callerID, outbox.IntentFilter{}, outbox.Page{Limit: 1000})
+	intents, _, err := w.box.Intents(w.t.Context(), callerID, query.IntentFilter{}, query.Page{Limit: 1000})
 	require.NoError(w.t, err)
 	for i, v := range all {
 		require.Equal(w.t, v.status(), strings.Replace(rows[i].Status, "in_doubt", "waiting", 1), v)
-		require.Equal(w.t, v.cancelledBy, intents[slices.IndexFunc(intents, func(i outbox.Intent) bool { return i.ID == v.intentID })].CancelledBy, v)
+		require.Equal(w.t, v.cancelledBy, intents[slices.IndexFunc(intents, func(i query.Intent) bool { return i.ID == v.intentID })].CancelledBy, v)
 	}
 }
 
@@ -190,7 +190,7 @@ func (w *warehouse) checkErasure() {
 
 func (w *warehouse) replays() (bodies [][]byte) {
 	for _, v := range w.versions(func(v *version) bool { return !bought(v) || v.number == 1 }) {
-		answer, err := w.box.LookupSubmission(w.t.Context(), v.submission())
+		answer, err := w.box.Orders.Lookup(w.t.Context(), v.submission())
 		require.NoError(w.t, err)
 		bodies = append(bodies, answer.Body)
 	}

@@ -6,16 +6,20 @@ import (
 	"fmt"
 	"slices"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/riverqueue/river"
 	"github.com/riverqueue/river/rivertype"
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/internal/order/printing"
-	"waybill/internal/order/wave"
-	"waybill/outbox"
+	"waybill/order/printing"
+	"waybill/order/wave"
+	"waybill/outbox/accept"
+	"waybill/outbox/jobs"
+	"waybill/outbox/manifest"
+	"waybill/outbox/query"
+	"waybill/outbox/revise"
 	"waybill/test/testdb"
 )
 
@@ -24,7 +28,7 @@ const (
 	maxPieces = 3
 )
 
-var scopes = map[string]outbox.Scope{"caller": {CallerID: callerID}, "operator": {All: true}}
+var scopes = map[string]query.Scope{"caller": {CallerID: callerID}, "operator": {All: true}}
 
 // The carrier's responses to a void.
 var (
@@ -103,11 +107,11 @@ func (w *warehouse) orderAny(p *parcel) {
 	}
 }
 
-func (v *version) submission() outbox.Submission {
+func (v *version) submission() accept.Submission {
 	address := carrier.Address{Name: "Dock 4", Street1: "1 Main St", City: "Springfield", PostalCode: "62701", Country: "US"}
-	s := outbox.Submission{
+	s := accept.Submission{
 		CallerID: callerID, Key: fmt.Sprint(v.shop, "/", v.order, "/", v.no, "/", v.number), RequestID: "request", Carrier: "sim", VoidPrevious: v.voidPrevious,
-		Parcel: outbox.Parcel{ParcelNo: v.no, LabelVersion: int32(v.number)}.WithOrder(v.shop, v.order, false),
+		Parcel: query.Parcel{ParcelNo: v.no, LabelVersion: int32(v.number)}.WithOrder(v.shop, v.order, false),
 		Shipment: carrier.Shipment{
 			Service: "ground", WeightG: 900, Format: carrier.ZPL, ShipFrom: address, ShipTo: address, ShipDate: time.Now().AddDate(0, 0, 2).Format(time.DateOnly),
 		},
@@ -121,9 +125,9 @@ func (v *version) submission() outbox.Submission {
 func (w *warehouse) order(v *version) {
 	v.versions = append(v.versions, v)
 	v.number, v.state, v.endedStops, v.leftAfter = len(v.versions), "waiting", map[string]bool{}, map[string]bool{}
-	answer, err := w.box.Accept(w.t.Context(), v.submission())
+	answer, err := w.box.Orders.Accept(w.t.Context(), v.submission())
 	require.NoError(w.t, err)
-	require.Equal(w.t, outbox.Accepted, answer.Kind, v)
+	require.Equal(w.t, accept.Accepted, answer.Kind, v)
 	v.intentID = answer.IntentID
 }
 
@@ -133,7 +137,7 @@ func job[T river.JobArgs](args T) *river.Job[T] {
 
 func (w *warehouse) call(v *version, outcome carrier.Outcome) {
 	w.account.outcome = outcome
-	err := w.buyer.Work(w.t.Context(), job(outbox.BuyLabel{IntentID: v.intentID, Carrier: "sim"}))
+	err := w.buyer.Work(w.t.Context(), job(jobs.BuyLabel{IntentID: v.intentID, Carrier: "sim"}))
 	if outcome != carrier.Unknown {
 		require.NoError(w.t, err, v)
 	}
@@ -161,7 +165,7 @@ func (w *warehouse) cancel(v *version, by string) {
 func (w *warehouse) stop(v *version) {
 	_, err := w.orders.StopParcel(w.t.Context(), v.intentID, "supervisor")
 	if v.cancelled() || len(v.later(live))+len(v.later(expected)) > 0 {
-		require.ErrorIs(w.t, err, outbox.ErrRevised, v)
+		require.ErrorIs(w.t, err, revise.ErrRevised, v)
 		return
 	}
 	require.NoError(w.t, err, v)
@@ -169,13 +173,13 @@ func (w *warehouse) stop(v *version) {
 }
 
 func (w *warehouse) void(v *version, by string) {
-	w.ok(w.orders.Revise(w.t.Context(), scopes[by], v.labelID, outbox.Change{Void: true}, nil))
+	w.ok(w.orders.Revise(w.t.Context(), scopes[by], v.labelID, revise.Change{Void: true}, nil))
 	v.askVoid(by)
 }
 
 func (w *warehouse) decideVoid(v *version, response carrier.VoidResult) {
 	w.account.voidResult, w.account.hasParcel = response, v.scanned
-	require.NoError(w.t, w.voider.Work(w.t.Context(), job(outbox.VoidLabel{LabelID: v.labelID, Carrier: "sim"})), v)
+	require.NoError(w.t, w.voider.Work(w.t.Context(), job(jobs.VoidLabel{LabelID: v.labelID, Carrier: "sim"})), v)
 	if v.spared = v.scanned && v.onlyCancelAsked; v.spared || v.scanned && response == nothingToRefund {
 		response = refused
 	}
@@ -183,14 +187,14 @@ func (w *warehouse) decideVoid(v *version, response carrier.VoidResult) {
 }
 
 func (w *warehouse) hold(v *version, by string) {
-	l, err := w.orders.Revise(w.t.Context(), scopes[by], v.labelID, outbox.Change{Held: new(true)}, nil)
+	l, err := w.orders.Revise(w.t.Context(), scopes[by], v.labelID, revise.Change{Held: new(true)}, nil)
 	require.NoError(w.t, err)
 	v.hold(by)
 	require.Equal(w.t, v.doNotShip(), w.decode(l).DoNotShip, v)
 }
 
 func (w *warehouse) release(v *version, by string) {
-	w.ok(w.orders.Revise(w.t.Context(), scopes[by], v.labelID, outbox.Change{Held: new(false)}, nil))
+	w.ok(w.orders.Revise(w.t.Context(), scopes[by], v.labelID, revise.Change{Held: new(false)}, nil))
 	v.release(by)
 }
 
@@ -237,7 +241,7 @@ func (w *warehouse) acknowledge(v *version) {
 
 func (w *warehouse) takeWave() {
 	var taken wave.Wave
-	no, err := w.waves.Take(w.t.Context(), wave.Filter{}, wave.Kind{Format: carrier.ZPL, DPI: printing.DefaultDPI}, uuid.NewString(), "supervisor")
+	no, err := w.waves.Take(w.t.Context(), wave.Filter{}, wave.Kind{Format: carrier.ZPL, DPI: printing.DefaultDPI}, uuid.New().String(), "supervisor")
 	if !errors.Is(err, wave.ErrEmpty) {
 		require.NoError(w.t, err)
 		taken, err = w.waves.Get(w.t.Context(), no)
@@ -260,7 +264,7 @@ func (w *warehouse) requireNotCancelled(leaving *version) {
 }
 
 func (w *warehouse) manifest(versions []*version) {
-	request := outbox.ManifestRequest{Key: uuid.NewString()}
+	request := manifest.Request{Key: uuid.New().String()}
 	var eligible bool
 	for _, v := range versions {
 		request.LabelIDs = append(request.LabelIDs, v.labelID)
@@ -273,6 +277,6 @@ func (w *warehouse) manifest(versions []*version) {
 		require.NoError(w.t, err)
 	}
 	for _, id := range testdb.Column[uuid.UUID](w.t, w.db, `SELECT batch_id FROM manifest_batches WHERE next_at IS NOT NULL`) {
-		require.NoError(w.t, w.manifester.Work(w.t.Context(), job(outbox.SendManifest{BatchID: id, Carrier: "sim"})))
+		require.NoError(w.t, w.manifester.Work(w.t.Context(), job(jobs.SendManifest{BatchID: id, Carrier: "sim"})))
 	}
 }

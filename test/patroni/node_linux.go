@@ -10,7 +10,7 @@ import (
 	"strings"
 	"syscall"
 
-	"waybill/internal/platform/daemon"
+	"waybill/internal/daemon"
 )
 
 // Node stands for one machine: a daemon and the Postgres server that it starts, if any.

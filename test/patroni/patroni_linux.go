@@ -15,8 +15,8 @@ import (
 	"syscall"
 	"time"
 
-	"waybill/internal/platform/daemon"
-	"waybill/internal/platform/pgcluster"
+	"waybill/internal/daemon"
+	"waybill/internal/pgcluster"
 )
 
 // patroniConfig has no callbacks, no watchdog, and no address but loopback.

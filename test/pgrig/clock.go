@@ -14,7 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/platform/pgcluster"
+	"waybill/internal/pgcluster"
 )
 
 // clockSource is a library for LD_PRELOAD that offsets the wall clock. Existing ones allocate memory on

@@ -7,7 +7,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/platform/pgcluster"
+	"waybill/internal/pgcluster"
 )
 
 // The offset applies to existing sessions too, and lasts through a restart.

@@ -12,7 +12,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/platform/pgcluster"
+	"waybill/internal/pgcluster"
 )
 
 // Endpoint is one address that can move between clusters, like the writer endpoint of a managed service.

@@ -5,8 +5,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/platform/daemon"
-	"waybill/internal/platform/pgcluster"
+	"waybill/internal/daemon"
+	"waybill/internal/pgcluster"
 )
 
 // BreakFlushes restarts a durable cluster with a fault in fdatasync, in strace's syntax, such as

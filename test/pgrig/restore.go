@@ -9,7 +9,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/platform/pgcluster"
+	"waybill/internal/pgcluster"
 )
 
 // Archiving starts a cluster that can be passed to BaseBackup, and that keeps its WAL for RestoreTo.

@@ -16,8 +16,8 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/platform/daemon"
-	"waybill/internal/platform/pgcluster"
+	"waybill/internal/daemon"
+	"waybill/internal/pgcluster"
 )
 
 // Secured is a cluster that offers TLS, and asks every role but the superuser for its password.

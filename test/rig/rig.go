@@ -13,7 +13,7 @@ import (
 	"strings"
 	"time"
 
-	"waybill/internal/platform/daemon"
+	"waybill/internal/daemon"
 )
 
 // The default lease and carrier timeout. A test shortens them only if it waits for one to expire, as after a hang or a kill.

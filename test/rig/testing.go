@@ -10,7 +10,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/platform/daemon"
+	"waybill/internal/daemon"
 )
 
 // SetParallel changes the default of -parallel, for a suite that waits more than it computes. Call it in TestMain,

@@ -8,7 +8,7 @@ import (
 	"math"
 	"time"
 
-	"waybill/internal/platform/loop"
+	"waybill/internal/loop"
 )
 
 // Patience is how long a wait lasts without progress, by default.

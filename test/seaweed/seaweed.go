@@ -19,8 +19,8 @@ import (
 	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/platform/daemon"
-	"waybill/internal/platform/loop"
+	"waybill/internal/daemon"
+	"waybill/internal/loop"
 )
 
 // The credentials, region and bucket of every server.
@@ -68,11 +68,11 @@ func Launch(ctx context.Context, dir string) (*Server, error) {
 	for i, part := range []string{"s3", "master", "volume", "filer"} {
 		args = append(args, "-"+part+".port="+ports[2*i], "-"+part+".port.grpc="+ports[2*i+1])
 	}
-	cmd := exec.CommandContext(context.WithoutCancel(ctx), binary(), args...) //nolint:gosec // G204: the installed server.
+	cmd := exec.CommandContext(context.WithoutCancel(ctx), "weed", args...) //nolint:gosec // G204: the installed server.
 	var log strings.Builder
 	cmd.Dir, cmd.Stderr = dir, &log
 	if err := cmd.Start(); err != nil {
-		return nil, fmt.Errorf("starting SeaweedFS, which `make seaweed` installs: %w", err)
+		return nil, fmt.Errorf("starting SeaweedFS, which `make seaweed` installs and make puts on the PATH: %w", err)
 	}
 
 	s := &Server{Endpoint: "127.0.0.1:" + ports[0], URL: "http://127.0.0.1:" + ports[0]}
@@ -129,11 +129,4 @@ func freePorts(ctx context.Context, n int) ([]string, error) {
 		ports[i] = strconv.Itoa(port)
 	}
 	return ports, nil
-}
-
-func binary() string {
-	if path, err := exec.LookPath("weed"); err == nil {
-		return path
-	}
-	return filepath.Join(os.Getenv("HOME"), ".cache/waybill/seaweedfs/bin/weed")
 }

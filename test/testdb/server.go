@@ -10,7 +10,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"waybill/internal/platform/loop"
+	"waybill/internal/loop"
 )
 
 const (

@@ -22,9 +22,9 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 
-	"waybill/internal/platform/dbconn"
-	"waybill/internal/platform/loop"
-	"waybill/internal/platform/pgcluster"
+	"waybill/internal/dbconn"
+	"waybill/internal/loop"
+	"waybill/internal/pgcluster"
 	"waybill/test"
 )
 

@@ -9,15 +9,15 @@ import (
 
 	"github.com/stretchr/testify/require"
 
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
 	"waybill/test/testfile"
 )
 
 // Start serves a simulator with an empty ledger until the test ends.
-func Start(t testing.TB, cfg simserver.Config) (sim *simserver.Server, url string) {
+func Start(t testing.TB, cfg simulator.Config) (sim *simulator.Server, url string) {
 	t.Helper()
 	cfg.LedgerPath = filepath.Join(t.TempDir(), "ledger.jsonl")
-	sim, err := simserver.Open(cfg)
+	sim, err := simulator.Open(cfg)
 	require.NoError(t, err)
 	server := httptest.NewServer(sim)
 	t.Cleanup(func() {

@@ -9,7 +9,7 @@ import (
 	"github.com/rickar/cal/v2/us"
 
 	"waybill/carrier"
-	"waybill/internal/platform/timezone"
+	"waybill/internal/timezone"
 )
 
 // MaxDaysAhead is the latest ship date that all carriers accept, in days from today.

@@ -10,7 +10,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"waybill/internal/platform/httptap"
+	"waybill/internal/httptap"
 )
 
 // maxIdle is how many connections are kept for the next calls: more than calls are under way at once in

@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"waybill/carrier"
-	"waybill/internal/platform/labelimage"
+	"waybill/internal/labelimage"
 )
 
 // CropLabel removes the blank end of a PNG label that is longer than 6 inches, so that software which fits it

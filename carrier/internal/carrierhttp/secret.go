@@ -7,8 +7,8 @@ import (
 	"strings"
 
 	"waybill/carrier"
-	"waybill/internal/contract/carrierkind"
-	"waybill/internal/platform/settingsfile"
+	"waybill/carrier/carrierkind"
+	"waybill/internal/settingsfile"
 )
 
 // Bearer is a [Config.Authorize] that sends the secret, if there is one, as a bearer token.

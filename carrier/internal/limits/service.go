@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"waybill/carrier"
-	"waybill/internal/platform/suggest"
+	"waybill/internal/suggest"
 )
 
 // maxServiceHint bounds the text that is compared with the services. No service code is that long.

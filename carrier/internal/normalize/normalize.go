@@ -15,7 +15,7 @@ import (
 	"waybill/carrier/internal/calendar"
 	"waybill/carrier/internal/geo"
 	"waybill/carrier/internal/limits"
-	"waybill/internal/platform/timezone"
+	"waybill/internal/timezone"
 )
 
 // Defaults are an account's values for what an order omits.

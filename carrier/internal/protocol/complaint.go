@@ -2,8 +2,8 @@ package protocol
 
 import (
 	"waybill/carrier"
+	"waybill/carrier/connector"
 	"waybill/carrier/internal/carrierhttp"
-	"waybill/internal/contract/connector"
 )
 
 // complaint is the protocol's error body.

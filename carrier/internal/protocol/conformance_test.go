@@ -9,19 +9,19 @@ import (
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
 	"waybill/carrier/internal/protocol"
-	"waybill/carrier/sim/simbench"
-	"waybill/carrier/sim/simserver"
+	"waybill/simulator"
+	"waybill/test/simbench"
 )
 
 const secret = "connector-secret"
 
 // classes returns the capabilities that match each simulator mode.
-func classes() map[simserver.Mode]carrier.Capabilities {
+func classes() map[simulator.Mode]carrier.Capabilities {
 	lookup := &carrier.Lookup{Processing: time.Minute}
-	return map[simserver.Mode]carrier.Capabilities{
-		simserver.Keyed:  {Key: &carrier.Key{}, Lookup: lookup, Void: true},
-		simserver.Lookup: {Lookup: lookup, Void: true},
-		simserver.Blind:  {Void: true},
+	return map[simulator.Mode]carrier.Capabilities{
+		simulator.Keyed:  {Key: &carrier.Key{}, Lookup: lookup, Void: true},
+		simulator.Lookup: {Lookup: lookup, Void: true},
+		simulator.Blind:  {Void: true},
 	}
 }
 
@@ -35,7 +35,7 @@ func newConnector(t *testing.T, cfg protocol.Config) *protocol.Connector {
 }
 
 // newBench puts an account of kind http in front of the simulator.
-func newBench(t *testing.T, mode simserver.Mode) carriertest.Bench {
+func newBench(t *testing.T, mode simulator.Mode) carriertest.Bench {
 	t.Helper()
 	cfg := simbench.Config{Mode: mode, Secret: secret, Now: time.Now, Purchase: simbench.PostTo("/labels")}
 	b := simbench.New(t, cfg, simbench.Shipment("ground"), func(baseURL string) carrier.Carrier {
@@ -57,7 +57,7 @@ func TestConformance(t *testing.T) {
 			carriertest.Run(t, func(t *testing.T) carriertest.Bench { t.Helper(); return newBench(t, mode) })
 		})
 	}
-	keyed := func(t *testing.T) carriertest.Bench { t.Helper(); return newBench(t, simserver.Keyed) }
+	keyed := func(t *testing.T) carriertest.Bench { t.Helper(); return newBench(t, simulator.Keyed) }
 	t.Run("Pieces", func(t *testing.T) { t.Parallel(); carriertest.RunPieces(t, keyed) })
 	t.Run("Manifests", func(t *testing.T) { t.Parallel(); carriertest.RunManifests(t, keyed) })
 	t.Run("Tracking", func(t *testing.T) { t.Parallel(); carriertest.RunTracking(t, keyed) })

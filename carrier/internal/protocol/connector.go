@@ -12,8 +12,8 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"waybill/carrier"
+	"waybill/carrier/connector"
 	"waybill/carrier/internal/carrierhttp"
-	"waybill/internal/contract/connector"
 )
 
 // The codes of purchases that a Connector does not send.

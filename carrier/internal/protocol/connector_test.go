@@ -16,10 +16,10 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
+	"waybill/carrier/connector"
 	"waybill/carrier/internal/protocol"
-	"waybill/carrier/sim/simbench"
-	"waybill/carrier/sim/simserver"
-	"waybill/internal/contract/connector"
+	"waybill/simulator"
+	"waybill/test/simbench"
 )
 
 const (
@@ -158,7 +158,7 @@ func TestNoPurchaseIsSentThroughAFailingGateway(t *testing.T) {
 
 func TestKeyInUseIsUnderstood(t *testing.T) {
 	t.Parallel()
-	s := newScripted(t, protocol.Config{Capabilities: classes()[simserver.Keyed]}, keyedFields)
+	s := newScripted(t, protocol.Config{Capabilities: classes()[simulator.Keyed]}, keyedFields)
 	for code, want := range map[string]string{"in_flight": connector.CodeKeyInUse, "key_mismatch": carrier.CodeKeyMismatch} {
 		s.respond(http.StatusConflict, `{"code": "`+code+`"}`)
 		require.Equal(t, carrier.Result{Outcome: carrier.Unknown, Code: want}, s.Buy(t.Context(), plainPurchase()))
@@ -167,7 +167,7 @@ func TestKeyInUseIsUnderstood(t *testing.T) {
 
 func TestUnreadableLabelNamesItsMistake(t *testing.T) {
 	t.Parallel()
-	s := newScripted(t, protocol.Config{Capabilities: classes()[simserver.Lookup]}, keyedFields)
+	s := newScripted(t, protocol.Config{Capabilities: classes()[simulator.Lookup]}, keyedFields)
 	for want, edit := range map[string][2]string{
 		"cost_cents must be an integer":          {"645", "645.0"},
 		"/label_id must be a string":             {`"L1"`, "1"},
@@ -305,7 +305,7 @@ func TestDeclarationNeverRaisesTheClass(t *testing.T) {
 
 func TestBrokenPromiseHoldsTheAccount(t *testing.T) {
 	t.Parallel()
-	keyed, lookup := classes()[simserver.Keyed], classes()[simserver.Lookup]
+	keyed, lookup := classes()[simulator.Keyed], classes()[simulator.Lookup]
 	forADay := carrier.Capabilities{Key: &carrier.Key{Window: 24 * time.Hour, Margin: time.Hour}}
 	for want, tt := range map[string]struct {
 		cfg    protocol.Config
@@ -366,7 +366,7 @@ func TestSandboxThatGoesLiveIsNoticedAtOnce(t *testing.T) {
 
 func TestChangedOfferLeavesAnOpenCallAlone(t *testing.T) {
 	t.Parallel()
-	s := newScripted(t, protocol.Config{Capabilities: classes()[simserver.Keyed]}, keyedFields)
+	s := newScripted(t, protocol.Config{Capabilities: classes()[simulator.Keyed]}, keyedFields)
 	p := plainPurchase()
 	p.Shipment.Signature = "adult"
 
@@ -420,7 +420,7 @@ func TestBadDeclarationKeepsTheLastGoodOne(t *testing.T) {
 
 func TestDeclarationTakesNoRequestSlot(t *testing.T) {
 	t.Parallel()
-	s := newScripted(t, protocol.Config{Capabilities: classes()[simserver.Keyed]}, keyedFields)
+	s := newScripted(t, protocol.Config{Capabilities: classes()[simulator.Keyed]}, keyedFields)
 	slots, p := 0, plainPurchase()
 	ctx := carrier.WithRequestLimiter(t.Context(), func(context.Context) error { slots++; return nil })
 	require.Equal(t, carrier.Bought, s.Buy(ctx, p).Outcome)
@@ -430,7 +430,7 @@ func TestDeclarationTakesNoRequestSlot(t *testing.T) {
 func TestNothingIsGivenUpWithoutADeclaration(t *testing.T) {
 	t.Parallel()
 	ctx := t.Context()
-	c := newConnector(t, protocol.Config{BaseURL: "http://" + carriertest.Nowhere(t), Capabilities: classes()[simserver.Lookup]})
+	c := newConnector(t, protocol.Config{BaseURL: "http://" + carriertest.Nowhere(t), Capabilities: classes()[simulator.Lookup]})
 	require.True(t, connector.Undeclared(c))
 	require.Equal(t, carrier.NotBought, c.Buy(ctx, plainPurchase()).Outcome)
 	require.Equal(t, carrier.VoidUnknown, c.Void(ctx, carrier.VoidRequest{LabelID: "L1"}).State)

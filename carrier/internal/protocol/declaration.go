@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"waybill/carrier"
+	"waybill/carrier/connector"
 	"waybill/carrier/internal/limits"
-	"waybill/internal/contract/connector"
 )
 
 const declarationTimeout = 5 * time.Second

@@ -8,8 +8,8 @@ import (
 	"net/url"
 
 	"waybill/carrier"
+	"waybill/carrier/connector"
 	"waybill/carrier/internal/carrierhttp"
-	"waybill/internal/contract/connector"
 )
 
 // Find implements [carrier.Carrier]. It answers with all labels or with an error: "none" is taken

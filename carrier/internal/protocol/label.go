@@ -8,8 +8,8 @@ import (
 	"regexp"
 
 	"waybill/carrier"
+	"waybill/carrier/connector"
 	"waybill/carrier/internal/carrierhttp"
-	"waybill/internal/contract/connector"
 )
 
 // wireLabel is a label as the carrier writes it, in an answer to a purchase and in a look-up.

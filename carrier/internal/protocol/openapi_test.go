@@ -21,10 +21,10 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
+	"waybill/carrier/connector"
 	"waybill/carrier/internal/protocol"
-	"waybill/carrier/sim/simserver"
-	"waybill/internal/contract/connector"
-	"waybill/internal/platform/httptap"
+	"waybill/internal/httptap"
+	"waybill/simulator"
 )
 
 // spec validates exchanges against the OpenAPI file, and remembers which operations and statuses it has seen.
@@ -148,7 +148,7 @@ func (s *spec) checkBody(pointer string, header http.Header, body *io.ReadCloser
 
 func TestSpecIsOpenAPI(t *testing.T) {
 	t.Parallel()
-	rules, err := os.ReadFile("../../../internal/transport/httpapi/testdata/openapi-3.1.schema.json")
+	rules, err := os.ReadFile("../../../app/httpapi/testdata/openapi-3.1.schema.json")
 	require.NoError(t, err)
 	compiler := jsonschema.NewCompiler()
 	require.NoError(t, compiler.AddResource("rules.json", readJSON(t, rules)))
@@ -201,7 +201,7 @@ func unsetFields(v reflect.Value) (names []string) {
 // TestExchangesMatchTheSpec sends every request that the adapter has to the simulator, and provokes every specified response.
 func TestExchangesMatchTheSpec(t *testing.T) {
 	t.Parallel()
-	s, b := newSpec(t), newBench(t, simserver.Keyed)
+	s, b := newSpec(t), newBench(t, simulator.Keyed)
 	repeat := connector.WithRepeat(t.Context()) // It is not checked, so it can combine options that exclude each other.
 	ctx, cancel := context.WithTimeout(httptap.With(repeat, s.tap), time.Hour)
 	defer cancel()

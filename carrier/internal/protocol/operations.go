@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"waybill/carrier"
+	"waybill/carrier/connector"
 	"waybill/carrier/internal/carrierhttp"
-	"waybill/internal/contract/connector"
 )
 
 // require returns lacking if the connector does not declare the operation, and another error if that is not known.

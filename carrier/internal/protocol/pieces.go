@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"waybill/carrier"
+	"waybill/carrier/connector"
 	"waybill/carrier/internal/carrierhttp"
-	"waybill/internal/contract/connector"
 )
 
 type wirePiece struct {

@@ -5,8 +5,8 @@ import (
 	"net/http"
 
 	"waybill/carrier"
+	"waybill/carrier/connector"
 	"waybill/carrier/internal/carrierhttp"
-	"waybill/internal/contract/connector"
 )
 
 const (

@@ -4,8 +4,9 @@ import (
 	"context"
 	"fmt"
 
-	"waybill/internal/platform/connlimit"
+	"waybill/internal/connlimit"
 	"waybill/outbox/internal/txn"
+	"waybill/outbox/problem"
 )
 
 // ConnLimiter gives callers the slots of one class of a pool's limiter.
@@ -19,7 +20,7 @@ func (l *ConnLimiter) Acquire(ctx context.Context, callerID string) (leave func(
 	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
 	defer cancel()
 	if leave, err = l.Pool.Acquire(ctx, l.Class, callerID); err != nil {
-		return nil, fmt.Errorf("%w: waiting for other requests: %w", txn.ErrUnavailable, err)
+		return nil, fmt.Errorf("%w: waiting for other requests: %w", problem.ErrUnavailable, err)
 	}
 	return leave, nil
 }

@@ -4,11 +4,11 @@ import (
 	"context"
 	"slices"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/platform/columns"
+	"waybill/internal/columns"
 	"waybill/outbox/internal/dispatch/policy"
 )
 

@@ -38,12 +38,12 @@ import (
 	"github.com/riverqueue/river"
 	"go.uber.org/zap"
 
-	"waybill/internal/platform/columns"
-	"waybill/internal/platform/groupcommit"
-	"waybill/internal/platform/loop"
-	"waybill/internal/platform/monitor"
-	"waybill/internal/platform/position"
-	"waybill/outbox/internal/accountstate"
+	"waybill/internal/columns"
+	"waybill/internal/groupcommit"
+	"waybill/internal/loop"
+	"waybill/internal/monitor"
+	"waybill/internal/position"
+	"waybill/outbox/accountstate"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/txn"
 )

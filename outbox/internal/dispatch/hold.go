@@ -4,10 +4,9 @@ import (
 	"cmp"
 	"context"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
-
-	"waybill/internal/platform/loop"
+	"waybill/internal/loop"
 	"waybill/outbox/internal/dispatch/policy"
 )
 

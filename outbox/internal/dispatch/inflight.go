@@ -6,11 +6,11 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/platform/columns"
-	"waybill/internal/platform/loop"
-	"waybill/internal/platform/monitor"
-	"waybill/internal/platform/position"
-	"waybill/outbox/internal/accountstate"
+	"waybill/internal/columns"
+	"waybill/internal/loop"
+	"waybill/internal/monitor"
+	"waybill/internal/position"
+	"waybill/outbox/accountstate"
 )
 
 // flightLane holds an account's permits by granted_at, or its reservations that are not in doubt by reserved_at. Both times

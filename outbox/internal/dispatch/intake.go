@@ -12,13 +12,13 @@ import (
 
 	"github.com/riverqueue/river/rivertype"
 
-	"waybill/internal/platform/groupcommit"
-	"waybill/internal/platform/jobqueue"
-	"waybill/internal/platform/loop"
-	"waybill/internal/platform/pressure"
+	"waybill/internal/groupcommit"
+	"waybill/internal/jobqueue"
+	"waybill/internal/loop"
+	"waybill/internal/pressure"
 	"waybill/outbox/internal/dispatch/policy"
-	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/txn"
+	"waybill/outbox/jobs"
 )
 
 const (

@@ -7,8 +7,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/platform/columns"
-	"waybill/internal/platform/position"
+	"waybill/internal/columns"
+	"waybill/internal/position"
 	"waybill/outbox/internal/dispatch/policy"
 )
 

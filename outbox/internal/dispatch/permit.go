@@ -6,11 +6,10 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"waybill/carrier"
-	"waybill/internal/platform/loop"
+	"waybill/internal/loop"
 	"waybill/outbox/internal/dispatch/policy"
 )
 

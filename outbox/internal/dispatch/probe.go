@@ -2,8 +2,8 @@ package dispatch
 
 import (
 	"context"
+	"uuid"
 
-	"github.com/google/uuid"
 	"go.uber.org/zap"
 )
 

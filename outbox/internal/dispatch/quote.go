@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"waybill/carrier"
-	"waybill/internal/platform/loop"
+	"waybill/internal/loop"
 	"waybill/outbox/internal/dispatch/policy"
 )
 

@@ -6,8 +6,8 @@ import (
 	"errors"
 	"hash/crc32"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"go.uber.org/zap"
 
 	"waybill/carrier"

@@ -7,14 +7,14 @@ import (
 	"maps"
 	"slices"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/platform/columns"
-	"waybill/internal/platform/loop"
-	"waybill/internal/platform/monitor"
-	"waybill/outbox/internal/accountstate"
+	"waybill/internal/columns"
+	"waybill/internal/loop"
+	"waybill/internal/monitor"
+	"waybill/outbox/accountstate"
 	"waybill/outbox/internal/dispatch/policy"
 )
 
@@ -268,7 +268,7 @@ func (s *Session) release(ctx context.Context, tx pgx.Tx, account string, bulkRo
 		s.writes.unparked[t.Key] = true
 		s.writes.jobs = append(s.writes.jobs, t.job(account, a.config.Queue, !r.Unmetered, now))
 		if !r.Unmetered {
-			s.store(a, t, r.Grant, uuid.Nil)
+			s.store(a, t, r.Grant, uuid.Nil())
 		}
 	}
 	a.Waiting = slices.DeleteFunc(a.Waiting, func(need policy.Need) bool { return left[need] == 0 })

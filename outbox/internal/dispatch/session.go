@@ -6,16 +6,16 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/platform/bykey"
-	"waybill/internal/platform/columns"
-	"waybill/outbox/internal/accountstate"
+	"waybill/internal/bykey"
+	"waybill/internal/columns"
+	"waybill/outbox/accountstate"
 	"waybill/outbox/internal/dispatch/policy"
-	"waybill/outbox/internal/jobs"
 	"waybill/outbox/internal/txn"
+	"waybill/outbox/jobs"
 )
 
 // Session makes decisions for the accounts that one transaction has locked. They take effect with Write.
@@ -139,7 +139,7 @@ func (s *Session) Reserved(account string, intentID uuid.UUID) bool {
 func (s *Session) released(account string, t Ticket) (permitRow, bool) {
 	p, ok := s.permits[t.Key]
 	a := s.accounts[account]
-	if !ok || a == nil || p.carrier != account || p.holder != uuid.Nil && p.holder != t.Holder {
+	if !ok || a == nil || p.carrier != account || p.holder != uuid.Nil() && p.holder != t.Holder {
 		return p, false
 	}
 	restricted := a.Paused || p.slot.Before(a.LastFailure) && !a.LastFailure.After(a.now) && (a.Tripped(a.now) || a.Doubt > 0)
@@ -207,7 +207,7 @@ func (s *Session) store(a *state, t Ticket, grant policy.Grant, holder uuid.UUID
 func (s *Session) Dismiss(t Ticket) {
 	s.writes.unparked[t.Key] = true
 	p, ok := s.permits[t.Key]
-	if !ok || p.holder != uuid.Nil && p.holder != t.Holder {
+	if !ok || p.holder != uuid.Nil() && p.holder != t.Holder {
 		return
 	}
 	if a := s.accounts[p.carrier]; a != nil && p.purchase {

@@ -9,9 +9,9 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/platform/bykey"
-	"waybill/internal/platform/columns"
-	"waybill/outbox/internal/accountstate"
+	"waybill/internal/bykey"
+	"waybill/internal/columns"
+	"waybill/outbox/accountstate"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/txn"
 )

@@ -9,7 +9,7 @@ import (
 
 	"go.uber.org/zap"
 
-	"waybill/internal/platform/monitor"
+	"waybill/internal/monitor"
 	"waybill/outbox/internal/dispatch/policy"
 )
 

@@ -2,19 +2,19 @@ package dispatch
 
 import (
 	"context"
-	"encoding/binary"
 	"strconv"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	"github.com/riverqueue/river"
 
-	"waybill/internal/platform/bykey"
-	"waybill/internal/platform/columns"
-	"waybill/internal/platform/jobqueue"
+	"waybill/internal/bykey"
+	"waybill/internal/columns"
+	"waybill/internal/jobqueue"
+	"waybill/internal/uuids"
 	"waybill/outbox/internal/dispatch/policy"
-	"waybill/outbox/internal/jobs"
+	"waybill/outbox/jobs"
 )
 
 // Key identifies work by the kind of its River job and its intent or label.
@@ -57,10 +57,8 @@ func (t *Ticket) WakeBy(at time.Time) {
 // OrderedAt returns an order's place in the queue. The orders of a batch are created at the same time, so
 // it uses the time in the intent's id. All steps of one order then go before those of the next.
 func OrderedAt(intentID uuid.UUID, createdAt time.Time) time.Time {
-	// A version 7 id begins with 48 bits of milliseconds. After the version follow 12 bits of 256 ns.
-	head := binary.BigEndian.Uint64(intentID[:8])
-	at := time.UnixMilli(int64(head >> 16)).Add(time.Duration(head&0xfff) << 8)
-	if intentID.Version() != 7 || at.Sub(createdAt).Abs() > time.Minute { // The API's clock may be wrong.
+	at, ok := uuids.Time(intentID)
+	if !ok || at.Sub(createdAt).Abs() > time.Minute { // The API's clock may be wrong.
 		return createdAt
 	}
 	return at

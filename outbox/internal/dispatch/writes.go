@@ -5,17 +5,17 @@ import (
 	"maps"
 	"slices"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgtype/zeronull"
 	"github.com/riverqueue/river"
 
-	"waybill/internal/platform/bykey"
-	"waybill/internal/platform/columns"
-	"waybill/outbox/internal/accountstate"
+	"waybill/internal/bykey"
+	"waybill/internal/columns"
+	"waybill/outbox/accountstate"
 	"waybill/outbox/internal/dispatch/policy"
-	"waybill/outbox/internal/jobs"
+	"waybill/outbox/jobs"
 )
 
 // livePermit is true if a permit p counts. One whose slot is far ahead predates a change of the clock.

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"waybill/carrier"
-	"waybill/internal/platform/columns"
-	"waybill/outbox/internal/machine"
+	"waybill/internal/columns"
+	"waybill/outbox/machine"
 )
 
 // Choices is the content of label_intents.choices. It is nil for an order without alternatives. The list never

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"waybill/outbox/internal/machine"
+	"waybill/outbox/machine"
 )
 
 // maxQuoteFailures is how often a quote that has failed is repeated while the order waits.

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"waybill/carrier"
-	"waybill/outbox/internal/machine"
+	"waybill/outbox/machine"
 )
 
 // Skipped is an alternative that the API left out of an order's choices.

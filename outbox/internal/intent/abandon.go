@@ -2,12 +2,12 @@ package intent
 
 import (
 	"context"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/operations/audit"
-	"waybill/outbox/internal/machine"
+	"waybill/outbox/machine"
+	"waybill/storage/audit"
 )
 
 // Abandon records the cancellation of an intent that had already ended without a label, so that its parcel no longer needs

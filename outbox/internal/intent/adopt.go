@@ -5,13 +5,13 @@ import (
 	"context"
 	"fmt"
 	"slices"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/platform/columns"
-	"waybill/outbox/internal/machine"
-	"waybill/outbox/internal/settle"
+	"waybill/internal/columns"
+	"waybill/outbox/machine"
+	"waybill/outbox/settle"
 )
 
 // lateResult is a result whose token is no longer on its key.

@@ -3,18 +3,18 @@ package intent
 import (
 	"context"
 	"fmt"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"waybill/internal/operations/audit"
-	"waybill/internal/operations/lineage"
-	"waybill/internal/platform/bykey"
+	"waybill/internal/bykey"
 	"waybill/outbox/internal/dispatch"
-	"waybill/outbox/internal/machine"
-	"waybill/outbox/internal/search"
 	"waybill/outbox/internal/txn"
+	"waybill/outbox/machine"
+	"waybill/outbox/search"
+	"waybill/storage/audit"
+	"waybill/storage/lineage"
 )
 
 // Cancel records the cancellation of an unfinished intent, and ends the intent if it provably has no label. It

@@ -5,16 +5,17 @@ import (
 	"errors"
 	"fmt"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	"go.uber.org/zap"
 
 	"waybill/carrier"
-	"waybill/internal/platform/fault"
-	"waybill/internal/platform/loop"
-	"waybill/outbox/internal/machine"
+	"waybill/internal/fault"
+	"waybill/internal/loop"
 	"waybill/outbox/internal/txn"
+	"waybill/outbox/machine"
+	"waybill/outbox/problem"
 )
 
 // ClaimRequest asks for the lease of an intent.
@@ -111,7 +112,7 @@ func (s *Store) Claim(ctx context.Context, req ClaimRequest) (*Claim, error) {
 	var c *Claim
 	err := retryFor(s.cfg.Leases.Of(req.Account.ID), time.Second).Retry(ctx, func() (err error) {
 		c, err = s.claims.Do(ctx, req)
-		if err != nil && !errors.Is(err, txn.ErrUnavailable) {
+		if err != nil && !errors.Is(err, problem.ErrUnavailable) {
 			return loop.Permanent(err)
 		}
 		return err

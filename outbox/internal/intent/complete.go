@@ -8,11 +8,12 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/platform/fault"
-	"waybill/internal/platform/groupcommit"
-	"waybill/internal/platform/loop"
-	"waybill/internal/platform/tracing"
+	"waybill/internal/fault"
+	"waybill/internal/groupcommit"
+	"waybill/internal/loop"
+	"waybill/internal/tracing"
 	"waybill/outbox/internal/txn"
+	"waybill/outbox/problem"
 )
 
 // Completion says what became of a result. A result that is not Stored is only added to the timeline.
@@ -66,7 +67,7 @@ func (s *Store) completeWithin(ctx context.Context, r *Result, patience retries)
 			return errFenced
 		case errors.Is(err, groupcommit.ErrClosed), txn.IsDataError(err):
 			return loop.Permanent(err)
-		case err == nil, paid, errors.Is(err, txn.ErrUnavailable): // A paid label is retried after any other error.
+		case err == nil, paid, errors.Is(err, problem.ErrUnavailable): // A paid label is retried after any other error.
 			return err
 		default:
 			return loop.Permanent(err)

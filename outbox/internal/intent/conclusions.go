@@ -3,14 +3,15 @@ package intent
 import (
 	"slices"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgtype"
 
 	"waybill/carrier"
-	"waybill/internal/platform/columns"
-	"waybill/outbox/internal/machine"
+	"waybill/internal/columns"
 	"waybill/outbox/internal/txn"
+	"waybill/outbox/machine"
 )
 
 // queueConclusions applies the results' conclusions to their intents, and closes the calls whose outcome is known.
@@ -22,8 +23,8 @@ func queueConclusions(batch *pgx.Batch, results []Result) {
 		columns.Of("intent_id", "uuid", func(r *Result) uuid.UUID { return r.Lease.IntentID }),
 		columns.Of("state", "text", func(r *Result) string { return string(r.Conclusion.State) }),
 		columns.Of("settled_by", "text", func(r *Result) *string { return nullText(string(r.Conclusion.SettledBy)) }),
-		columns.Of("label_id", "uuid", func(r *Result) uuid.NullUUID {
-			return uuid.NullUUID{UUID: r.LabelID, Valid: r.Conclusion.State == machine.Purchased}
+		columns.Of("label_id", "uuid", func(r *Result) pgtype.UUID {
+			return pgtype.UUID{Bytes: r.LabelID, Valid: r.Conclusion.State == machine.Purchased}
 		}),
 		columns.Of("end_reason", "text", func(r *Result) *string { return nullText(string(r.Conclusion.End)) }),
 		columns.Of("carrier_code", "text", func(r *Result) *string { return nullText(r.Conclusion.Code) }),

@@ -2,14 +2,14 @@ package intent
 
 import (
 	"cmp"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
-	"waybill/internal/platform/columns"
-	"waybill/outbox/internal/machine"
+	"waybill/internal/columns"
 	"waybill/outbox/internal/txn"
+	"waybill/outbox/machine"
 )
 
 // evidenceRow is an entry of an intent's timeline, and the lease under which it was observed.

@@ -23,10 +23,10 @@ import (
 	"github.com/riverqueue/river"
 	"go.uber.org/zap"
 
-	"waybill/document"
-	"waybill/internal/platform/groupcommit"
-	"waybill/outbox/internal/jobs"
+	"waybill/internal/groupcommit"
 	"waybill/outbox/internal/txn"
+	"waybill/outbox/jobs"
+	"waybill/storage/document"
 )
 
 // Config connects a Store to its database. All fields are required.

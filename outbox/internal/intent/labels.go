@@ -2,16 +2,16 @@ package intent
 
 import (
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
-	"waybill/internal/platform/columns"
-	"waybill/outbox/internal/fetch"
-	"waybill/outbox/internal/machine"
-	"waybill/outbox/internal/query"
+	"waybill/internal/columns"
+	"waybill/outbox/fetch"
 	"waybill/outbox/internal/txn"
+	"waybill/outbox/machine"
+	"waybill/outbox/query"
 )
 
 // queueLabels inserts the results' labels.

@@ -3,15 +3,15 @@ package intent
 import (
 	"context"
 	"fmt"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/platform/bykey"
-	"waybill/internal/platform/columns"
-	"waybill/outbox/internal/machine"
-	"waybill/outbox/internal/query"
+	"waybill/internal/bykey"
+	"waybill/internal/columns"
 	"waybill/outbox/internal/txn"
+	"waybill/outbox/machine"
+	"waybill/outbox/query"
 )
 
 // Lease is the right of one attempt to act on an intent. It is stored on the intent's idempotency key, and

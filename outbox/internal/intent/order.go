@@ -10,8 +10,8 @@ import (
 	"waybill/carrier"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/failover"
-	"waybill/outbox/internal/machine"
-	"waybill/outbox/internal/query"
+	"waybill/outbox/machine"
+	"waybill/outbox/query"
 )
 
 // Key identifies an idempotency key. Each caller has its own keys.

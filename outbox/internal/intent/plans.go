@@ -3,11 +3,11 @@ package intent
 import (
 	"github.com/jackc/pgx/v5"
 
-	"waybill/outbox/internal/events"
-	"waybill/outbox/internal/machine"
-	"waybill/outbox/internal/query"
-	"waybill/outbox/internal/search"
+	"waybill/outbox/events"
 	"waybill/outbox/internal/txn"
+	"waybill/outbox/machine"
+	"waybill/outbox/query"
+	"waybill/outbox/search"
 )
 
 // plannedSteps collects what a batch of claims has decided, to write it in one round trip.

@@ -4,17 +4,17 @@ import (
 	"context"
 	"fmt"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
-	"waybill/internal/platform/columns"
-	"waybill/internal/platform/fault"
-	"waybill/outbox/internal/jobs"
-	"waybill/outbox/internal/machine"
-	"waybill/outbox/internal/settle"
+	"waybill/internal/columns"
+	"waybill/internal/fault"
 	"waybill/outbox/internal/txn"
+	"waybill/outbox/jobs"
+	"waybill/outbox/machine"
+	"waybill/outbox/settle"
 )
 
 // attempt is what is recorded about a claim before any request is sent.

@@ -3,13 +3,13 @@ package intent
 import (
 	"context"
 	"fmt"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
-	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/txn"
+	"waybill/outbox/machine"
 )
 
 // Rehearse claims a new intent of the account and completes it with the label, in tx, which the caller must roll back.
@@ -17,7 +17,7 @@ import (
 // A worker's database role cannot create an intent, and a real one must not be locked. Such a role passes uuid.Nil.
 // The statements that find and lock the intent then match no row, and those that would change it are only planned.
 func Rehearse(ctx context.Context, tx pgx.Tx, cfg Config, id uuid.UUID, account string, label *carrier.Label) error {
-	r := rehearsal{store: &Store{cfg: cfg}, tx: tx, hasIntent: id != uuid.Nil}
+	r := rehearsal{store: &Store{cfg: cfg}, tx: tx, hasIntent: id != uuid.Nil()}
 	claim, err := r.claim(ctx, id, Account{ID: account, Number: account})
 	if err != nil {
 		return fmt.Errorf("claim: %w", err)

@@ -3,12 +3,11 @@ package intent
 import (
 	"cmp"
 	"net/http"
+	"uuid"
 
-	"github.com/google/uuid"
-
-	"waybill/internal/contract/problem"
-	"waybill/outbox/internal/machine"
-	"waybill/outbox/internal/query"
+	"waybill/outbox/machine"
+	"waybill/outbox/problem"
+	"waybill/outbox/query"
 )
 
 // Ending is everything that a final intent's response is made of. None of it changes later, so the same bytes can be

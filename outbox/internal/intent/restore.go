@@ -2,15 +2,15 @@ package intent
 
 import (
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/platform/columns"
+	"waybill/internal/columns"
 	"waybill/outbox/internal/failover"
-	"waybill/outbox/internal/machine"
-	"waybill/outbox/internal/recovery"
 	"waybill/outbox/internal/txn"
+	"waybill/outbox/machine"
+	"waybill/outbox/recovery"
 )
 
 // Restore is what a claim knows about an order whose purchase call may have been lost with a restore.

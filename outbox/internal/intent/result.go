@@ -3,16 +3,15 @@ package intent
 import (
 	"cmp"
 	"time"
-
-	"github.com/google/uuid"
+	"uuid"
 
 	"waybill/carrier"
-	"waybill/document"
+	"waybill/outbox/fetch"
 	"waybill/outbox/internal/failover"
-	"waybill/outbox/internal/fetch"
-	"waybill/outbox/internal/machine"
-	"waybill/outbox/internal/query"
-	"waybill/outbox/internal/void"
+	"waybill/outbox/machine"
+	"waybill/outbox/query"
+	"waybill/outbox/void"
+	"waybill/storage/document"
 )
 
 // Result is a conclusion about an intent, with everything that is needed to store it.
@@ -62,7 +61,7 @@ func (c *Claim) Result(conclusion machine.Conclusion, now time.Time) *Result {
 	r := &Result{
 		Lease: c.Lease, Order: c.Order, Conclusion: conclusion, Account: c.Account.Number, Keyed: c.deduplicated(),
 		PlannedAt: c.Before.Now, BoughtAt: c.DatabaseTime(now), earlierUntil: c.Before.LastCallUntil,
-		LabelID: uuid.Must(uuid.NewV7()),
+		LabelID: uuid.NewV7(),
 	}
 	if c.Plan.Step != machine.CallStep {
 		r.earlierCall = c.lastCall

@@ -3,14 +3,14 @@ package intent
 import (
 	"context"
 	"fmt"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/platform/columns"
-	"waybill/outbox/internal/jobs"
-	"waybill/outbox/internal/machine"
+	"waybill/internal/columns"
 	"waybill/outbox/internal/txn"
+	"waybill/outbox/jobs"
+	"waybill/outbox/machine"
 )
 
 // inReview selects the id and reason of the intents at account $1 that need manual review for one of the reasons $2.

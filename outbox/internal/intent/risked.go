@@ -3,16 +3,16 @@ package intent
 import (
 	"context"
 	"fmt"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/operations/accountid"
-	"waybill/internal/platform/columns"
-	"waybill/outbox/internal/jobs"
-	"waybill/outbox/internal/machine"
-	"waybill/outbox/internal/query"
-	"waybill/outbox/internal/search"
+	"waybill/internal/columns"
+	"waybill/outbox/jobs"
+	"waybill/outbox/machine"
+	"waybill/outbox/query"
+	"waybill/outbox/search"
+	"waybill/storage/accountid"
 )
 
 // RecordExtra adds a label that a risked call has bought to the timeline of its finished intent. If the label is to be
@@ -45,7 +45,7 @@ func (s *Store) pursueLate(ctx context.Context, tx pgx.Tx, late []*lateResult) e
 			continue
 		}
 		x := search.Extra{
-			IntentID: r.Lease.IntentID, LabelID: uuid.Must(uuid.NewV7()), Carrier: r.Order.Carrier, Account: r.Account,
+			IntentID: r.Lease.IntentID, LabelID: uuid.NewV7(), Carrier: r.Order.Carrier, Account: r.Account,
 			Generation: r.Order.Generation, Shipment: r.Order.Shipment, BoughtAt: r.BoughtAt,
 		}
 		x.Found = r.Conclusion.Label

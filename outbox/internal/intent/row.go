@@ -4,17 +4,17 @@ import (
 	"context"
 	"slices"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgtype/zeronull"
 
-	"waybill/internal/operations/accountid"
-	"waybill/internal/platform/columns"
-	"waybill/outbox/internal/machine"
-	"waybill/outbox/internal/query"
-	"waybill/outbox/internal/recovery"
-	"waybill/outbox/internal/settle"
+	"waybill/internal/columns"
+	"waybill/outbox/machine"
+	"waybill/outbox/query"
+	"waybill/outbox/recovery"
+	"waybill/outbox/settle"
+	"waybill/storage/accountid"
 )
 
 // Row is the stored state of an intent whose key is locked.

@@ -8,8 +8,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/platform/fault"
-	"waybill/outbox/internal/settle"
+	"waybill/internal/fault"
+	"waybill/outbox/settle"
 )
 
 // ConcludeLocked stores results that were decided without a lease, such as withdrawals and moves to another choice.

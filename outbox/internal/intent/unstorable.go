@@ -11,8 +11,8 @@ import (
 
 	"waybill/carrier"
 	"waybill/outbox/internal/labelid"
-	"waybill/outbox/internal/machine"
 	"waybill/outbox/internal/txn"
+	"waybill/outbox/machine"
 )
 
 // completeUnstorable handles a label that the database has refused. The usual cause is that the carrier has reused

@@ -3,19 +3,19 @@ package intent
 import (
 	"context"
 	"slices"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
-	"waybill/document"
-	"waybill/outbox/internal/events"
-	"waybill/outbox/internal/fetch"
-	"waybill/outbox/internal/jobs"
-	"waybill/outbox/internal/machine"
-	"waybill/outbox/internal/search"
+	"waybill/outbox/events"
+	"waybill/outbox/fetch"
 	"waybill/outbox/internal/txn"
-	"waybill/outbox/internal/void"
+	"waybill/outbox/jobs"
+	"waybill/outbox/machine"
+	"waybill/outbox/search"
+	"waybill/outbox/void"
+	"waybill/storage/document"
 )
 
 // writes collects the rows that a batch of results changes, once their keys are locked.

@@ -5,13 +5,13 @@ import (
 	"context"
 	"fmt"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
-	"waybill/internal/operations/archive"
-	"waybill/outbox/internal/query"
+	"waybill/outbox/query"
+	"waybill/storage/archive"
 )
 
 // UniqueFor is how long a carrier's id is trusted to identify one label. Some ids are tracking numbers,

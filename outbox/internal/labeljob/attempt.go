@@ -9,7 +9,7 @@ import (
 	"go.uber.org/zap"
 
 	"waybill/carrier"
-	"waybill/internal/platform/loop"
+	"waybill/internal/loop"
 )
 
 // Backoff returns the schedule of these jobs: exponential with jitter, up to limit.

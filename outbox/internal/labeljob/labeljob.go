@@ -2,7 +2,7 @@
 // is due, so these jobs may be missing, repeated or late.
 //
 // To add a kind, declare its arguments and its row in the table of package jobs, and register its worker in
-// internal/worker/river.go. The worker calls [Config.Permit] before its request, and uses the returned context. It stores
+// app/worker/river.go. The worker calls [Config.Permit] before its request, and uses the returned context. It stores
 // its failures in its own row, limits them with a loop.Retries, and counts one only if [Permit.Counts] says so.
 package labeljob
 
@@ -10,14 +10,14 @@ import (
 	"context"
 	"errors"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/riverqueue/river/rivertype"
 	"go.uber.org/zap"
 
 	"waybill/carrier"
 	"waybill/outbox/internal/dispatch/policy"
-	"waybill/outbox/internal/jobs"
+	"waybill/outbox/jobs"
 )
 
 // Config connects a job's worker to its process.
@@ -59,11 +59,10 @@ const Recheck = time.Hour
 // Attempt returns the number of a job's attempt, counting those before it was parked.
 func Attempt(job *rivertype.JobRow, resumed jobs.Resumed) int { return job.Attempt + resumed.Retries }
 
-// Permit allows a job to call a carrier account until Release is called.
+// Permit allows a job to call a carrier account.
 type Permit struct {
 	Carrier carrier.Carrier
 	Timeout time.Duration
-	Release func()
 
 	// Observe updates the account's shared state from the error of a request.
 	Observe func(context.Context, error)

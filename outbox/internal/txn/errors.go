@@ -8,23 +8,17 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"waybill/document"
-	"waybill/internal/operations/archive"
-	"waybill/internal/operations/lineage"
-	"waybill/internal/platform/durable"
-	"waybill/internal/platform/fault"
+	"waybill/internal/dbconn"
+	"waybill/internal/durable"
+	"waybill/internal/fault"
+	"waybill/outbox/problem"
+	"waybill/storage/archive"
+	"waybill/storage/document"
+	"waybill/storage/lineage"
 )
 
-var (
-	// ErrUnavailable means that the database is unreachable or that a commit's outcome is unknown.
-	ErrUnavailable = errors.New("outbox is unavailable")
-
-	// ErrNotFound means that a row does not exist or belongs to another caller.
-	ErrNotFound = errors.New("not found")
-
-	// ErrBroken marks a violated invariant.
-	ErrBroken = errors.New("broken invariant")
-)
+// ErrBroken marks a violated invariant.
+var ErrBroken = errors.New("broken invariant")
 
 // Transient marks an error so that the transaction that returns it is retried.
 func Transient(err error) error { return transientError{err} }
@@ -52,7 +46,7 @@ func IsDataError(err error) bool {
 // other error is a refusal or a bug, and retrying it would make it look like an outage.
 func IsTransient(err error) bool {
 	if pg, ok := errors.AsType[*pgconn.PgError](err); ok {
-		return Retryable(pg)
+		return dbconn.Retryable(pg)
 	}
 	_, marked := errors.AsType[transientError](err)
 	return marked || durable.IsConnectionError(err) || fault.Injected(err) ||
@@ -60,7 +54,7 @@ func IsTransient(err error) bool {
 }
 
 // temporary lists the sentinel errors that are transient.
-var temporary = []error{ErrUnavailable, ErrUnproved, lineage.ErrUnverified, archive.ErrUnavailable, document.ErrStorage}
+var temporary = []error{problem.ErrUnavailable, ErrUnproved, lineage.ErrUnverified, archive.ErrUnavailable, document.ErrStorage}
 
 // markIfClosed marks a statement's error as transient if the connection is closed, which is how pgx reacts to
 // every network or protocol failure. The exception is a batch whose arguments cannot be encoded: that is a bug,
@@ -72,19 +66,8 @@ func markIfClosed(conn *pgx.Conn, err error) error {
 	return err
 }
 
-// Retryable reports whether a server error is temporary: start-up, shutdown, lack of resources, a
-// conflict, an I/O error, a standby that is not yet promoted, or a password that is being rotated.
-func Retryable(refused *pgconn.PgError) bool {
-	switch refused.Code[:2] {
-	case "08", "25", "28", "40", "53", "55", "57", "58":
-		return true
-	default:
-		return false
-	}
-}
-
 // IsPermanent reports whether a batch would fail again. Such a batch is split to isolate the item.
-func IsPermanent(err error) bool { return !errors.Is(err, ErrUnavailable) }
+func IsPermanent(err error) bool { return !errors.Is(err, problem.ErrUnavailable) }
 
 // Exactly returns a check that a statement changed n rows.
 func Exactly(what string, n int) func(pgconn.CommandTag) error {
@@ -96,15 +79,15 @@ func Exactly(what string, n int) func(pgconn.CommandTag) error {
 	}
 }
 
-// ReadError maps the error of a query to [ErrNotFound] or [ErrUnavailable] where they apply.
+// ReadError maps the error of a query to [problem.ErrNotFound] or [problem.ErrUnavailable] where they apply.
 func ReadError(what string, err error) error {
 	switch {
 	case err == nil:
 		return nil
 	case errors.Is(err, pgx.ErrNoRows):
-		return ErrNotFound
+		return problem.ErrNotFound
 	case IsTransient(err):
-		return fmt.Errorf("%w: reading a %s: %w", ErrUnavailable, what, err)
+		return fmt.Errorf("%w: reading a %s: %w", problem.ErrUnavailable, what, err)
 	default:
 		return fmt.Errorf("reading a %s: %w", what, err)
 	}

@@ -4,7 +4,7 @@ import (
 	"context"
 	"slices"
 
-	"waybill/internal/platform/notify"
+	"waybill/internal/notify"
 )
 
 // afterCommit holds what a transaction has asked to be done once it has committed.

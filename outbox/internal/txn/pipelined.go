@@ -8,7 +8,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgconn"
 
-	"waybill/internal/platform/bykey"
+	"waybill/internal/bykey"
 )
 
 // queueBegin begins a transaction that finds its rows by key.

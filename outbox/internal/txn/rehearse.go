@@ -6,7 +6,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/platform/durable"
+	"waybill/internal/durable"
 )
 
 // Rehearse runs fn as [Runner.InTx] would, up to the COMMIT, and then rolls the transaction back. It does not retry.

@@ -21,13 +21,14 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
-	"waybill/internal/operations/lineage"
-	"waybill/internal/platform/bykey"
-	"waybill/internal/platform/durable"
-	"waybill/internal/platform/fault"
-	"waybill/internal/platform/loop"
-	"waybill/internal/platform/monitor"
-	"waybill/internal/platform/notify"
+	"waybill/internal/bykey"
+	"waybill/internal/durable"
+	"waybill/internal/fault"
+	"waybill/internal/loop"
+	"waybill/internal/monitor"
+	"waybill/internal/notify"
+	"waybill/outbox/problem"
+	"waybill/storage/lineage"
 )
 
 // Runner runs transactions on a pool.
@@ -103,11 +104,11 @@ type Func = func(context.Context, pgx.Tx) error
 // InTx runs fn in a transaction. It retries after a broken connection, a deadlock, a COMMIT with an
 // unknown outcome or another error that [IsTransient] knows, so fn must be idempotent and recognise its
 // own rows. The locks that fn takes wait for an earlier commit that is still in flight. After Patience,
-// the error wraps [ErrUnavailable]. Any other error rolls the transaction back and is returned at once.
+// the error wraps [problem.ErrUnavailable]. Any other error rolls the transaction back and is returned at once.
 // The event names the transaction's fault points.
 func (r Runner) InTx(ctx context.Context, event string, fn Func) error {
 	err := r.retry(ctx, func() error { return r.tryTx(ctx, event, fn) })
-	if r.Log != nil && r.byKey && (err == nil || errors.Is(err, ErrUnavailable)) {
+	if r.Log != nil && r.byKey && (err == nil || errors.Is(err, problem.ErrUnavailable)) {
 		r.Log.ReportTask(event, err)
 	}
 	return err
@@ -128,7 +129,7 @@ func (r Runner) retry(ctx context.Context, try func() error) error {
 		return err
 	})
 	if err != nil && IsTransient(err) {
-		return fmt.Errorf("%w: %w", ErrUnavailable, err)
+		return fmt.Errorf("%w: %w", problem.ErrUnavailable, err)
 	}
 	return err
 }

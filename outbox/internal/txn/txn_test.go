@@ -18,10 +18,11 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
 
-	"waybill/document"
-	"waybill/internal/operations/archive"
-	"waybill/internal/operations/lineage"
 	"waybill/outbox/internal/txn"
+	"waybill/outbox/problem"
+	"waybill/storage/archive"
+	"waybill/storage/document"
+	"waybill/storage/lineage"
 	"waybill/test"
 	"waybill/test/testdb"
 )
@@ -104,8 +105,8 @@ func TestBugsAreNotRetried(t *testing.T) {
 				return bug(ctx, tx)
 			})
 			require.Error(t, err)
-			require.NotErrorIs(t, err, txn.ErrUnavailable)
-			require.NotErrorIs(t, txn.ReadError("row", err), txn.ErrUnavailable)
+			require.NotErrorIs(t, err, problem.ErrUnavailable)
+			require.NotErrorIs(t, txn.ReadError("row", err), problem.ErrUnavailable)
 			require.Equal(t, 1, runs)
 		})
 	}
@@ -120,7 +121,7 @@ func TestBugsAreNotRetried(t *testing.T) {
 		}
 		for _, err := range []error{r.Read(t.Context(), scan, `SELECT 'text'`), r.Read(t.Context(), scan, `SELECT $1::integer`, struct{}{})} {
 			require.Error(t, err)
-			require.NotErrorIs(t, err, txn.ErrUnavailable)
+			require.NotErrorIs(t, err, problem.ErrUnavailable)
 		}
 		require.Equal(t, 1, runs, "the second query is never sent")
 	})
@@ -162,7 +163,7 @@ func TestTemporaryErrorsAreRetried(t *testing.T) {
 			require.Equal(t, 2, runs)
 
 			r.Patience = time.Nanosecond
-			require.ErrorIs(t, r.InPlainTx(t.Context(), fail), txn.ErrUnavailable)
+			require.ErrorIs(t, r.InPlainTx(t.Context(), fail), problem.ErrUnavailable)
 		})
 	}
 }
@@ -195,7 +196,7 @@ func TestBrokenConnectionIsRetried(t *testing.T) {
 
 			r.Patience = time.Nanosecond
 			n.breakAt.Store(&tc.breakAt)
-			require.ErrorIs(t, r.InPlainTx(t.Context(), insert), txn.ErrUnavailable)
+			require.ErrorIs(t, r.InPlainTx(t.Context(), insert), problem.ErrUnavailable)
 		})
 	}
 
@@ -217,7 +218,7 @@ func TestBrokenConnectionIsRetried(t *testing.T) {
 		require.Equal(t, []string{"an argument"}, got)
 
 		r.Patience = time.Nanosecond
-		require.ErrorIs(t, read(), txn.ErrUnavailable)
+		require.ErrorIs(t, read(), problem.ErrUnavailable)
 	})
 }
 
@@ -230,7 +231,7 @@ func TestRefusedCommitIsNotRetried(t *testing.T) {
 	})
 	require.ErrorContains(t, err, "committing")
 	require.True(t, txn.IsDataError(err))
-	require.NotErrorIs(t, err, txn.ErrUnavailable)
+	require.NotErrorIs(t, err, problem.ErrUnavailable)
 	require.Equal(t, 1, runs)
 }
 
@@ -238,9 +239,9 @@ func TestOutagesAreUnavailable(t *testing.T) {
 	t.Parallel()
 	requireUnavailable := func(ctx context.Context, t *testing.T, r txn.Runner) {
 		t.Helper()
-		require.ErrorIs(t, txn.ReadError("row", r.DB.QueryRow(ctx, `SELECT`).Scan()), txn.ErrUnavailable)
-		require.ErrorIs(t, r.InPlainTx(ctx, func(context.Context, pgx.Tx) error { return nil }), txn.ErrUnavailable)
-		require.ErrorIs(t, r.Read(ctx, func(pgx.Rows) error { return nil }, `SELECT`), txn.ErrUnavailable)
+		require.ErrorIs(t, txn.ReadError("row", r.DB.QueryRow(ctx, `SELECT`).Scan()), problem.ErrUnavailable)
+		require.ErrorIs(t, r.InPlainTx(ctx, func(context.Context, pgx.Tx) error { return nil }), problem.ErrUnavailable)
+		require.ErrorIs(t, r.Read(ctx, func(pgx.Rows) error { return nil }, `SELECT`), problem.ErrUnavailable)
 	}
 
 	t.Run("FailedConnect", func(t *testing.T) {
@@ -270,7 +271,7 @@ func TestOutagesAreUnavailable(t *testing.T) {
 			n := &network{failure: failure}
 			r := newRunner(t, time.Nanosecond, n.dial)
 			n.breakAt.Store(new("SELECT"))
-			require.ErrorIs(t, txn.ReadError("row", r.DB.QueryRow(t.Context(), `SELECT`).Scan()), txn.ErrUnavailable, failure)
+			require.ErrorIs(t, txn.ReadError("row", r.DB.QueryRow(t.Context(), `SELECT`).Scan()), problem.ErrUnavailable, failure)
 		}
 	})
 
@@ -278,7 +279,7 @@ func TestOutagesAreUnavailable(t *testing.T) {
 		t.Parallel()
 		for _, cause := range []error{archive.ErrUnavailable, document.ErrStorage} {
 			err := txn.ReadError("file", cause)
-			require.ErrorIs(t, err, txn.ErrUnavailable)
+			require.ErrorIs(t, err, problem.ErrUnavailable)
 			require.ErrorIs(t, err, cause)
 		}
 	})

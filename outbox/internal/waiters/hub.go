@@ -6,13 +6,13 @@ import (
 	"context"
 	"sync"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	"github.com/jackc/pgx/v5/pgxpool"
 	"go.uber.org/zap"
 
-	"waybill/internal/platform/loop"
-	"waybill/internal/platform/monitor"
+	"waybill/internal/loop"
+	"waybill/internal/monitor"
 )
 
 // Config configures a Hub whose waiters receive a T.

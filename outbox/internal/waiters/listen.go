@@ -5,12 +5,11 @@ import (
 	"encoding/base64"
 	"strings"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
-
-	"waybill/internal/platform/loop"
-	"waybill/internal/platform/monitor"
-	"waybill/internal/platform/notify"
+	"waybill/internal/loop"
+	"waybill/internal/monitor"
+	"waybill/internal/notify"
 )
 
 // Channel is the Postgres notification channel for ended intents.
@@ -36,8 +35,8 @@ func ParsePayload(payload string) []uuid.UUID {
 		if err != nil {
 			continue
 		}
-		if id, err := uuid.FromBytes(b); err == nil {
-			ids = append(ids, id)
+		if len(b) == len(uuid.UUID{}) {
+			ids = append(ids, uuid.UUID(b))
 		}
 	}
 	return ids

@@ -11,13 +11,13 @@ import (
 	"slices"
 	"strconv"
 	"time"
+	"uuid"
 
-	"github.com/google/uuid"
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 	"github.com/wneessen/go-mail"
 
-	"waybill/internal/platform/loop"
-	"waybill/internal/platform/settingsfile"
+	"waybill/internal/loop"
+	"waybill/internal/settingsfile"
 )
 
 // Config lists where to send. Both fields are optional.
@@ -88,7 +88,7 @@ func (c Config) Send(ctx context.Context, getenv func(string) string, m Message)
 		try("mail", func() error { return c.SMTP.send(ctx, getenv, m) })
 	}
 	if c.Webhook != nil {
-		id := uuid.NewString()
+		id := uuid.New().String()
 		try("webhook", func() error { return c.Webhook.send(ctx, getenv, id, m.JSON) })
 	}
 	return errors.Join(errs...)

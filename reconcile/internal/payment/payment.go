@@ -1,7 +1,7 @@
 // Package payment is the part of a report that the nightly summary repeats.
 package payment
 
-import "waybill/internal/finance/caveat"
+import "waybill/reconcile/books/caveat"
 
 // Summary says what to pay, and why that may be wrong.
 type Summary struct {

@@ -12,9 +12,9 @@ import (
 	"github.com/jackc/pgx/v5/pgtype"
 	"github.com/jackc/pgx/v5/pgtype/zeronull"
 
-	"waybill/internal/platform/columns"
+	"waybill/carrier/invoice"
+	"waybill/internal/columns"
 	"waybill/reconcile"
-	"waybill/reconcile/invoice"
 )
 
 // field is a column of the findings table, with the value to write and the destination to read into.

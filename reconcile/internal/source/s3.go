@@ -10,8 +10,8 @@ import (
 
 	"github.com/minio/minio-go/v7"
 
-	"waybill/internal/platform/s3bucket"
-	"waybill/internal/platform/settingsfile"
+	"waybill/internal/s3bucket"
+	"waybill/internal/settingsfile"
 )
 
 // S3 is every object under a prefix of a bucket.

@@ -19,7 +19,7 @@ import (
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/crypto/ssh/knownhosts"
 
-	"waybill/internal/platform/settingsfile"
+	"waybill/internal/settingsfile"
 )
 
 // SFTP is a folder on an SFTP server. Its subfolders are not read.

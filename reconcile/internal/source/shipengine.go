@@ -12,8 +12,8 @@ import (
 	"strconv"
 	"strings"
 
-	"waybill/internal/platform/egress"
-	"waybill/internal/platform/settingsfile"
+	"waybill/internal/egress"
+	"waybill/internal/settingsfile"
 )
 
 // ShipEngine is the adjustment reports of a ShipEngine account.

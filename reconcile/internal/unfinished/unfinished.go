@@ -12,7 +12,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/platform/dbconn"
+	"waybill/internal/dbconn"
 )
 
 // Format is the SQL value of invoice_files.format in an unfinished reading, and Files is the condition for its rows.

@@ -1,0 +1,233 @@
+package console
+
+import (
+	"net/http"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"waybill/app/caller"
+	"waybill/test/testdb"
+)
+
+// stock stores the orders from first to last, each with a ZPL label that holds its number. Their label ids ascend.
+func (f *fixture) stock(first, last int) {
+	f.t.Helper()
+	f.exec(`
+		WITH s AS (
+			SELECT n, (lpad(to_hex(extract(epoch FROM current_date)::bigint * 1000), 12, '0') || lpad(n::text, 20, '0'))::uuid AS id
+			FROM generate_series($1::integer, $2::integer) AS n
+		), i AS (
+			INSERT INTO label_intents (intent_id, caller_id, idem_key, request_hash, request_id, order_id, parcel_no, label_version, carrier,
+				reference, request, state, label_id, finished_at)
+			SELECT id, 'shop', n, sha256(''), '', n, 1, 1, 'sim', n, '{}', 'purchased', id, now() FROM s
+			RETURNING *
+		), l AS (
+			`+testdb.InsertLabels(`i`, testdb.Columns{"label_format": "'zpl'"})+`
+		)
+		INSERT INTO label_documents (label_id, format, content) SELECT id, 'zpl', ('^XA' || n || '^XZ')::bytea FROM s`, first, last)
+}
+
+// take creates a wave, by default for a 203 dpi printer, and returns its path.
+func (v *visitor) take(pairs ...string) string {
+	v.t.Helper()
+	got := v.post("/waves", append(pairs, "format", "zpl", "dpi", "203")...).requireStatus(v.t, http.StatusSeeOther)
+	return strings.TrimPrefix(got.header.Get("Location"), root)
+}
+
+// prints returns the orders in a download.
+func (v *visitor) prints(path string, pairs ...string) string {
+	v.t.Helper()
+	var orders []string
+	for _, match := range regexp.MustCompile(`\^XA(\d+)\^XZ`).FindAllStringSubmatch(v.post(path, pairs...).requireStatus(v.t, http.StatusOK).body, -1) {
+		orders = append(orders, match[1])
+	}
+	return strings.Join(orders, " ")
+}
+
+func (v *visitor) printsNext(pairs ...string) string {
+	v.t.Helper()
+	path := v.take(pairs...)
+	return v.prints(path, "first", "1", "last", v.sees(path).input(v.t, "last"))
+}
+
+func (f *fixture) intentOf(order int) string {
+	f.t.Helper()
+	return f.value(`SELECT intent_id FROM label_intents WHERE order_id = $1`, order)
+}
+
+func TestSupervisorsNeverShareALabel(t *testing.T) {
+	t.Parallel()
+	f := setup(t, Settings{})
+	f.stock(1, 1020)
+	together := func(path string, pairs ...string) []int {
+		statuses := make([]int, 4)
+		var supervisors sync.WaitGroup
+		for i := range statuses {
+			v := f.signIn(caller.Operator)
+			supervisors.Go(func() { statuses[i] = v.post(path, pairs...).status })
+		}
+		supervisors.Wait()
+		return statuses
+	}
+	require.ElementsMatch(t, []int{303, 303, 303, 409}, together("/waves", "format", "zpl", "dpi", "203"))
+	require.Equal(t, "{1-500,501-1000,1001-1020}", f.value(`
+		ARRAY(SELECT min(order_id) || '-' || max(order_id) FROM label_prints JOIN labels USING (label_id) GROUP BY wave_no ORDER BY wave_no)`))
+	require.ElementsMatch(t, []int{200, 409, 409, 409}, together("/waves/3", "first", "1", "last", "20"))
+}
+
+func TestLateLabelsAreNotSkipped(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Operator)
+	v.stock(2, 5)
+	v.exec(`UPDATE labels SET document_state = 'due' WHERE order_id = 2`)
+	const ancient = "00000000-0000-7000-8000-000000000003"
+	v.exec(`
+		SET LOCAL session_replication_role = replica;
+		UPDATE label_documents SET label_id = '` + ancient + `' WHERE content = '^XA3^XZ';
+		UPDATE label_intents SET label_id = '` + ancient + `', finished_at = now() - interval '40 days' WHERE order_id = 3;
+		UPDATE labels SET label_id = '` + ancient + `', held = true WHERE order_id = 3`)
+	require.Equal(t, "4 5", v.printsNext())
+
+	v.stock(1, 1) // It commits after labels with higher ids were printed.
+	v.exec(`UPDATE labels SET document_state = 'stored'`)
+	v.does("/labels/release", "item", ancient, "seen."+ancient, "1", "why", "In stock")
+	v.sees("/manifests", "3 labels not printed yet")
+	require.Equal(t, "2 3 1", v.printsNext())
+	require.NotContains(t, v.sees("/manifests").body, "not printed yet")
+}
+
+func TestEveryReprintSaysSo(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Operator)
+	v.stock(1, 5)
+	single, selection := "/labels/"+v.intentOf(1)+"/files/0", []string{"format", "zpl", "item", v.intentOf(2)}
+	require.Equal(t, "1 2", v.prints(single)+" "+v.prints("/orders/print", selection...))
+	path := v.take("nonce", "same")
+	require.Equal(t, path, v.take("nonce", "same"))
+	require.Equal(t, "3 4", v.prints(path, "first", "1", "last", "2"))
+	v.sees("/waves", "Wave 1 still has 1 label to print")
+
+	for target, form := range map[string][]string{single: nil, "/orders/print": selection, path: {"first", "2", "last", "3"}} {
+		require.Contains(t, v.post(target, form...).requireStatus(t, http.StatusConflict).text(), "1 label was printed before")
+	}
+	require.Equal(t, "5", v.prints(path, "first", "3", "last", "3"), "a refusal records nothing")
+	v.sees(path, "This wave has been printed", "Reprint wave")
+	v.sees("/orders/"+v.intentOf(3), "printed this label on", "wave 1", "Download again")
+	require.Equal(t, "3 4 5", v.prints(path, "first", "1", "last", "3", "reprint", "1"))
+	v.sees("/audit", "Reprinted labels", "Orders: 3, 4, 5", "Created wave")
+	for _, bounds := range [][2]string{{"0", "1"}, {"3", "2"}, {"1", "4"}, {"x", ""}} {
+		v.post(path, "first", bounds[0], "last", bounds[1]).requireStatus(t, http.StatusBadRequest)
+	}
+
+	delivered := v.value(`SELECT label_id FROM labels WHERE intent_id = $1`, v.orderIn("delivered", "6"))
+	require.Contains(t, v.post("/labels/"+delivered+"/files/0").text(), "The carrier has scanned this label.")
+}
+
+func TestWaveWarnsOfAPrintedLabelThatItReplaces(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Operator)
+	v.stock(1, 1)
+	v.printsNext()
+	v.stock(2, 4)
+	v.follow(v.intentOf(1), v.intentOf(3))
+	v.follow(v.intentOf(2), v.intentOf(4))
+	require.Equal(t, 1, strings.Count(v.sees(v.take(), "Order 1, label 1 : An earlier version was printed").body, "Find the box"))
+}
+
+func TestASelectionWarnsOfOtherVersions(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Operator)
+	v.stock(1, 1)
+	v.printsNext()
+	v.stock(2, 2)
+	later := v.intentOf(2)
+	v.follow(v.intentOf(1), later)
+	page := v.post("/orders/print", "format", "zpl", "item", later).requireStatus(t, http.StatusConflict)
+	require.Regexp(t, "Order 1, parcel 1 : An earlier version was printed.*Print 1 label", page.text())
+	require.Equal(t, "2", v.prints("/orders/print", "format", "zpl", "item", later, "warned", page.input(t, "warned")))
+}
+
+func TestVoidingAVersionWarnsThatTheEarlierLabelReturns(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Operator)
+	v.stock(1, 2)
+	earlier, later := v.intentOf(1), v.intentOf(2)
+	v.follow(earlier, later)
+	require.Equal(t, []string{earlier}, v.listed("/orders?view=replaced"))
+	v.sees("/orders/"+earlier, "This parcel has a newer label: version 2", "is put on hold too")
+	require.Equal(t, "2", v.printsNext())
+	v.sees("/orders/"+later, "The label of version 1 is not voided, so it becomes valid again", "This label is printed. Find its box")
+
+	v.exec(`UPDATE labels SET void_state = 'voided', voided_at = now() WHERE intent_id = $1`, later)
+	require.Empty(t, v.listed("/orders?view=replaced"))
+	v.sees("/", "1 parcel to pull", "1 parcel waiting for confirmation")
+	v.sees("/manifests", "Boxes to pull", "A later label was voided")
+	v.sees("/waves", "No labels are waiting")
+	v.does("/labels/pulled", "item", later)
+	v.does("/labels/confirm", "item", earlier, "item", later)
+	v.sees("/audit", "1 label confirmed. Skipped 1 label", "Pulled box", "Confirmed label")
+	require.Equal(t, "1", v.printsNext())
+	v.connectWorker()
+	v.sees("/", "Nothing needs attention")
+}
+
+func TestASelectionInTheWrongFormatOffersTheRightOne(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Operator)
+	v.stock(1, 1)
+	page := v.post("/orders/print", "format", "pdf", "item", v.intentOf(1)).requireStatus(t, http.StatusConflict)
+	require.Contains(t, page.body, `<button name="format" value="zpl">Print 1 label as ZPL</button>`)
+	require.Equal(t, "1", v.prints("/orders/print", "format", "zpl", "item", page.input(t, "item")))
+}
+
+func TestWaveKeepsTheLabelsThatItCouldNotPrint(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Operator)
+	v.stock(1, 3)
+	v.exec(`DELETE FROM label_documents WHERE content = '^XA1^XZ'; UPDATE labels SET document_state = 'none' WHERE order_id = 1`)
+	path := v.take()
+	v.exec(`UPDATE labels SET held = true WHERE order_id = 2`)
+	page := v.post(path, "first", "1", "last", "3").requireStatus(t, http.StatusConflict)
+	require.Regexp(t, "2 labels cannot be printed.*On hold.*Print it from the carrier's site", page.text())
+	require.Equal(t, "3", v.prints(path, "item", page.input(t, "item")))
+	v.does("/waves/1/skip", "why", "Printed at the carrier")
+	require.NotContains(t, v.sees("/waves", "Marked 1 label as printed").body, "still has")
+	v.exec(`UPDATE labels SET held = false`)
+	v.sees("/waves", "Wave 1 still has 1 label to print")
+	require.Equal(t, "2", v.prints(path, "first", "2", "last", "2"))
+}
+
+func TestWaveSuitsOnePrinterAndFilter(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Operator)
+	v.stock(1, 60)
+	v.exec(`
+		UPDATE label_intents SET finished_at = now() - interval '2 days' WHERE order_id = 1;
+		UPDATE label_intents SET request = '{"label_dpi": 300}' WHERE order_id = 2;
+		UPDATE label_documents SET format = 'png' WHERE content = '^XA3^XZ';
+		UPDATE labels SET shop = 'outlet' WHERE order_id = 4;
+		UPDATE labels SET carrier = 'other' WHERE order_id = 5;
+		UPDATE labels SET pieces = 40 WHERE order_id > 5`)
+	v.sees("/waves", "before your first wave", "PDF 1", "ZPL, 203 dpi 58", "ZPL, 300 dpi 1")
+	require.NotContains(t, v.sees("/manifests").body, "not printed yet", "this warehouse may print elsewhere")
+	v.post("/waves/skip", "before", "2999-01-01T00:00", "why", "Typo").requireStatus(t, http.StatusBadRequest)
+	v.does("/waves/skip", "before", "2001-01-01T00:00", "why", "Too early")
+	v.sees("/waves", "No label was marked")
+	v.does("/waves/skip", "before", time.Now().UTC().AddDate(0, 0, -1).Format(localMinute), "why", "Printed by the shop")
+	require.Equal(t, []string{"2", "4", "5"}, []string{v.printsNext("dpi", "300"), v.printsNext("shop", "outlet"), v.printsNext("carrier", "other")})
+	rest := v.listed(v.take())
+	require.Len(t, rest, 50, "a file takes 2,000 pieces")
+	require.Equal(t, v.intentOf(6), rest[0])
+
+	require.NotContains(t, v.sees("/waves").body, "already on boxes")
+	v.beginRecovery()
+	v.sees("/waves", "The database was restored")
+
+	v.stock(61, 2061)
+	v.sees("/waves", "PDF 1 or more", "ZPL, 300 dpi Not counted")
+}

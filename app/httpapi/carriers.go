@@ -1,0 +1,69 @@
+package httpapi
+
+import (
+	"net/http"
+
+	"waybill/carrier"
+	"waybill/carrier/connector"
+)
+
+type carrierBody struct {
+	Name         string            `json:"name"`
+	Default      bool              `json:"default"`
+	Currency     string            `json:"currency"`
+	Services     []string          `json:"services"`
+	ServiceNames map[string]string `json:"service_names"`
+	Options      []carrier.Feature `json:"options"`
+	Packaging    []string          `json:"packaging"`
+	LabelFormats []carrier.Format  `json:"label_formats"`
+	LabelSizes   []string          `json:"label_sizes"`
+	MaxWeightG   int64             `json:"max_weight_g"`
+	Capabilities capabilitiesBody  `json:"capabilities"`
+}
+
+type capabilitiesBody struct {
+	MultiPiece bool `json:"multi_piece"`
+	MaxPieces  int  `json:"max_pieces"`
+	Manifests  bool `json:"manifests"`
+
+	// Tracking is true if the account can track parcels, and TrackingEnabled if it is configured to.
+	Tracking        bool `json:"tracking"`
+	TrackingEnabled bool `json:"tracking_enabled"`
+	TracksDelivery  bool `json:"tracks_delivery"`
+
+	RatesByPostalCode bool `json:"rates_by_postal_code"`
+}
+
+func (a *api) capabilities(name string) capabilitiesBody {
+	account, _ := a.carriers.Carrier(name)
+	tracking := a.carriers.Settings(name).Tracking
+	body := capabilitiesBody{MaxPieces: 1, TrackingEnabled: tracking.DailyRequests > 0, TracksDelivery: tracking.Delivery}
+	if c, ok := account.(carrier.MultiPiece); ok && c.MaxPieces() > 1 {
+		body.MultiPiece, body.MaxPieces = true, c.MaxPieces()
+	}
+	if c, ok := account.(carrier.Tracker); ok {
+		body.Tracking = c.TrackingRules().BatchSize > 0 && connector.Offers(c, connector.Tracking)
+	}
+	_, body.Manifests = connector.Manifester(account)
+	body.RatesByPostalCode = a.carriers.Limits(name).QuotesByPostalCode
+	return body
+}
+
+// listCarriers is GET /v1/carriers. It calls no carrier.
+func (a *api) listCarriers(w http.ResponseWriter, r *request) error {
+	var carriers []carrierBody
+	for _, name := range a.carriers.For(r.caller.ID).Names() {
+		l := a.carriers.Limits(name)
+		names := make(map[string]string, len(l.Services))
+		for _, code := range l.Services {
+			names[code] = a.carriers.ServiceName(name, code)
+		}
+		carriers = append(carriers, carrierBody{
+			Name: name, Default: name == a.carriers.DefaultCarrier, Currency: l.Currency,
+			Services: l.Services, ServiceNames: names, Options: l.Features, Packaging: l.Packaging,
+			LabelFormats: l.Formats, LabelSizes: l.LabelSizes, MaxWeightG: l.MaxWeight / carrier.Gram,
+			Capabilities: a.capabilities(name),
+		})
+	}
+	return writeJSON(w, http.StatusOK, map[string][]carrierBody{"carriers": carriers})
+}

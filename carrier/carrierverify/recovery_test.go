@@ -1,0 +1,45 @@
+package carrierverify
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"waybill/carrier"
+	"waybill/carrier/carrierverify/recording"
+)
+
+// lagging finds its label after a number of misses.
+type lagging struct {
+	carrier.Carrier
+
+	misses int
+}
+
+func (*lagging) Capabilities() carrier.Capabilities {
+	return carrier.Capabilities{Lookup: &carrier.Lookup{Lag: time.Microsecond}}
+}
+
+func (c *lagging) Find(context.Context, carrier.Query) ([]carrier.Label, error) {
+	if c.misses--; c.misses >= 0 {
+		return nil, nil
+	}
+	return []carrier.Label{{ID: "1"}}, nil
+}
+
+func TestLookupLagNeedsAMiss(t *testing.T) {
+	t.Parallel()
+	for misses, want := range []Status{Held, Failed} {
+		var got Check
+		now := time.Unix(0, 0)
+		r := &run{bought: now.Add(-time.Millisecond), lookup: route{op: recording.Find}, Config: Config{
+			Carrier: &lagging{misses: misses}, Timeout: time.Minute, LookupWait: time.Minute,
+			Now:    func() time.Time { return now },
+			Report: func(c Check) { got = c },
+		}}
+		r.checkLookup(t.Context())
+		require.Equal(t, want, got.Status, got.Detail)
+	}
+}

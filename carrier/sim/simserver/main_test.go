@@ -1,9 +1,0 @@
-package simserver
-
-import (
-	"testing"
-
-	"waybill/test"
-)
-
-func TestMain(m *testing.M) { test.Main(m) }

@@ -1,9 +1,0 @@
-package finance
-
-import (
-	"testing"
-
-	"waybill/test"
-)
-
-func TestMain(m *testing.M) { test.Main(m) }

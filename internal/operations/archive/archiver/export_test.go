@@ -1,6 +1,0 @@
-package archiver
-
-import "waybill/internal/operations/archive"
-
-// WrapStore replaces the archiver's store.
-func (a *Archiver) WrapStore(wrap func(archive.Store) archive.Store) { a.store = wrap(a.store) }

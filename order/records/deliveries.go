@@ -1,0 +1,37 @@
+package records
+
+import (
+	"cmp"
+	"context"
+	"time"
+	"uuid"
+
+	"waybill/webhook"
+)
+
+// Delivery is a webhook delivery. DueSince changes with every redelivery.
+type Delivery struct {
+	webhook.Delivery
+	DueSince time.Time
+}
+
+// Deliveries returns a page of an endpoint's deliveries, newest first. An empty state matches all.
+func (s Store) Deliveries(ctx context.Context, endpoint uuid.UUID, state, cursor string) (Page[Delivery], error) {
+	before, err := uuid.Parse(cmp.Or(cursor, uuid.Max().String()))
+	if err != nil {
+		return Page[Delivery]{}, ErrCursor
+	}
+	items, err := list[Delivery](ctx, s, `
+		SELECT event_id, type, intent_id, occurred_at, state, tries, due_since FROM webhook_deliveries
+		WHERE endpoint_id = $1 AND event_id < $2 AND ($3 = '' OR state = $3)
+		ORDER BY event_id DESC LIMIT $4`, endpoint, before, state, PageSize+1)
+	return paginate(items, func(d Delivery) string { return d.EventID.String() }), err
+}
+
+// DeliveryUnchanged reports whether a delivery exists and has not been redelivered since it was read.
+func (s Store) DeliveryUnchanged(ctx context.Context, endpoint, event uuid.UUID, dueSince time.Time) (same bool, err error) {
+	err = s.DB.QueryRow(ctx, `
+		SELECT EXISTS (SELECT FROM webhook_deliveries WHERE endpoint_id = $1 AND event_id = $2 AND due_since = $3)`,
+		endpoint, event, dueSince).Scan(&same)
+	return same, err
+}

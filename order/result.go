@@ -1,0 +1,69 @@
+package order
+
+import (
+	"cmp"
+	"fmt"
+	"uuid"
+
+	"waybill/outbox/accept"
+	"waybill/outbox/problem"
+	"waybill/outbox/query"
+)
+
+// Result is the outcome of submitting an order.
+type Result struct {
+	accept.Answer
+
+	// Parcel and Carrier are set if the order is valid under the current rules.
+	Parcel  query.Parcel
+	Carrier string
+}
+
+// Unfinished reports whether the order is stored and has no result yet.
+func (r Result) Unfinished() bool {
+	return r.Kind == accept.Accepted || r.Kind == accept.InProgress || r.Kind == accept.Doubtful
+}
+
+// Err returns the problem to report, or nil if the order was accepted or has a saved response.
+func (r Result) Err() error {
+	var refused *problem.Error
+	switch r.Kind {
+	case accept.Accepted, accept.Final:
+		return nil
+	case accept.InProgress:
+		detail := "The purchase is in progress. Retry with the same key, or poll the intent."
+		if r.Hold != "" {
+			detail = fmt.Sprintf(
+				"The order is waiting because the carrier account's state is %s. Retry with the same key, or cancel the order.", r.Hold)
+		} else if r.Waiting.Reason != "" {
+			detail = fmt.Sprintf("The order is waiting (reason: %s). Retry with the same key, or cancel the order.", r.Waiting.Reason)
+		}
+		refused = problem.Refuse(problem.RequestInProgress, detail)
+		refused.Document.Reason = string(r.Hold)
+	case accept.Doubtful:
+		refused = problem.Refuse(problem.PurchaseInDoubt,
+			"The carrier may have sold the label. A lookup or an operator will settle it. "+
+				"Retry later with the same key, and do not use a new key for this parcel.")
+	case accept.KeyReused:
+		refused = problem.Refuse(problem.IdempotencyKeyReused,
+			"This key belongs permanently to an order with a different body. Nothing was stored. Check intent_id first, "+
+				"because its label may be bought. For a replacement or a return label, send the next label_version with a new key.")
+	case accept.ParcelLabelled:
+		refused = problem.Refuse(problem.ParcelAlreadyLabelled,
+			"This order, parcel and version were already ordered with another key. "+
+				"For a replacement or a return label, the same caller must send the next label_version.")
+		if r.OtherShipment {
+			refused.Document.Detail = "A parcel of this order was already ordered with other pieces. To replace a multi-piece label, " +
+				"send all of its pieces with the next label_version. To group the parcels differently, first void their labels and wait " +
+				"for the result, then send the next label_version."
+		}
+	default:
+		return fmt.Errorf("no answer for %q", r.Kind)
+	}
+	refused.Document.Reason = cmp.Or(refused.Document.Reason, r.Waiting.Reason)
+	refused.Document.CarrierCode, refused.Document.CarrierMessage = r.Waiting.CarrierCode, r.Waiting.CarrierMessage
+	if r.IntentID != uuid.Nil() { // The id of another caller's intent is withheld.
+		refused.Document.IntentID = r.IntentID.String()
+	}
+	return refused
+}

@@ -1,0 +1,123 @@
+package query
+
+import (
+	"crypto/sha256"
+	"encoding/base32"
+	"encoding/binary"
+	"encoding/json/jsontext"
+	"fmt"
+	"strconv"
+
+	"waybill/internal/columns"
+)
+
+// Parcel identifies one version of one parcel's label. At most one intent ever exists for it.
+type Parcel struct {
+	// OrderID is the id of a numeric order without a shop, and 0 for all others.
+	OrderID      int64
+	ParcelNo     int32
+	LabelVersion int32
+
+	// Shop and OrderText identify an order whose OrderID is 0. Set them with [Parcel.WithOrder].
+	Shop, OrderText string
+
+	// Quoted is true if the order id was sent as a JSON string. It is not part of the identity.
+	Quoted bool
+}
+
+// WithOrder returns p with the given order in canonical form: 1001 and "1001" are the same order, and
+// "01001" is another.
+func (p Parcel) WithOrder(shop, id string, quoted bool) Parcel {
+	n, err := strconv.ParseInt(id, 10, 64)
+	numeric := err == nil && n > 0 && strconv.FormatInt(n, 10) == id
+	p.OrderID, p.Shop, p.OrderText, p.Quoted = 0, shop, id, quoted || !numeric
+	if numeric && shop == "" {
+		p.OrderID, p.OrderText = n, ""
+	}
+	return p
+}
+
+// Order returns the order id as text.
+func (p Parcel) Order() string {
+	if p.OrderText != "" {
+		return p.OrderText
+	}
+	return strconv.FormatInt(p.OrderID, 10)
+}
+
+// OrderJSON returns the order id as it was first sent: a JSON number or string.
+func (p Parcel) OrderJSON() jsontext.Value {
+	if !p.Quoted {
+		return jsontext.Value(p.Order())
+	}
+	quoted, _ := jsontext.AppendQuote(nil, p.Order()) // Invalid UTF-8 is replaced, and cannot be stored anyway.
+	return quoted
+}
+
+// Reference returns the parcel's name at the carrier: 28 characters of [A-Z0-9]. It depends only on
+// the parcel, so it is the same after a database restore. Hashed references start with WBX, which
+// numeric ones cannot because X is not in the base32hex alphabet.
+func Reference(p Parcel) string {
+	encoding := base32.HexEncoding.WithPadding(base32.NoPadding)
+	if p.OrderText != "" {
+		sum := sha256.Sum256(fmt.Appendf(nil, "%d:%d:%d:%s%s", p.ParcelNo, p.LabelVersion, len(p.Shop), p.Shop, p.OrderText))
+		return "WBX" + encoding.EncodeToString(sum[:])[:25]
+	}
+	var b [16]byte
+	binary.BigEndian.PutUint64(b[:8], uint64(p.OrderID))       //nolint:gosec // G115: positive.
+	binary.BigEndian.PutUint32(b[8:12], uint32(p.ParcelNo))    //nolint:gosec // G115: positive.
+	binary.BigEndian.PutUint32(b[12:], uint32(p.LabelVersion)) //nolint:gosec // G115: positive.
+	return "WB" + encoding.EncodeToString(b[:])
+}
+
+// ParcelColumns reads the parcel of an intent i into p.
+func ParcelColumns(p *Parcel) columns.List {
+	return columns.List{
+		columns.Read("coalesce(i.order_id, 0)", &p.OrderID),
+		columns.Read("i.parcel_no", &p.ParcelNo),
+		columns.Read("i.label_version", &p.LabelVersion),
+		columns.Read("i.shop", &p.Shop),
+		columns.Read("coalesce(i.order_text, '')", &p.OrderText),
+		columns.Read("i.order_quoted", &p.Quoted),
+	}
+}
+
+// SameParcel is the SQL condition that rows a and b, intents or labels, belong to one parcel. Like any
+// comparison of nullable columns, it may be NULL instead of false.
+func SameParcel(a, b string) string {
+	return fmt.Sprintf(`(%s AND %s.parcel_no = %s.parcel_no)`, SameOrder(a, b), a, b)
+}
+
+// SameOrder is like [SameParcel] for any parcels of one order.
+func SameOrder(a, b string) string {
+	return fmt.Sprintf(`(%[1]s.order_id = %[2]s.order_id OR %[1]s.order_text = %[2]s.order_text AND %[1]s.shop = %[2]s.shop)`, a, b)
+}
+
+// ShareParcel is like [SameParcel] for any of the rows' pieces.
+func ShareParcel(a, b string) string {
+	return fmt.Sprintf(`(%[3]s AND %[1]s.parcel_no::bigint + %[1]s.pieces > %[2]s.parcel_no AND %[1]s.parcel_no < %[2]s.parcel_no::bigint + %[2]s.pieces)`,
+		a, b, SameOrder(a, b))
+}
+
+// OtherVersion is true if the caller of an intent i has ordered a version o of its parcel that compares
+// as given, such as "<" for an earlier one, and meets the condition.
+func OtherVersion(i, comparison, condition string) string {
+	return fmt.Sprintf(`EXISTS (
+		SELECT FROM label_intents AS o
+		WHERE %s AND o.label_version %s %[3]s.label_version AND o.caller_id = %[3]s.caller_id AND %s
+		OFFSET 0
+	)`, SameParcel("o", i), comparison, i, condition)
+}
+
+// LaterVersion is true if the caller of an intent i has ordered a later version of any of its parcels.
+var LaterVersion = `EXISTS (
+	SELECT FROM all_intents AS o
+	WHERE ` + ShareParcel("o", "i") + ` AND o.label_version > i.label_version AND o.caller_id = i.caller_id
+	OFFSET 0
+)`
+
+// EarlierUnfinished is true if an intent i has an earlier version o that is unfinished, and is not exempt by the
+// given condition. Only a recovery accepts such an order.
+func EarlierUnfinished(exempt string) string {
+	return `(i.label_version > 1 AND ` + OtherVersion("i", "<", "o.finished_at IS NULL AND NOT ("+exempt+")") + `)`
+}

@@ -1,0 +1,62 @@
+package void
+
+import (
+	"context"
+	"fmt"
+	"time"
+	"uuid"
+
+	"github.com/jackc/pgx/v5"
+	"github.com/riverqueue/river"
+
+	"waybill/outbox/events"
+)
+
+// isScanned is SQL that is true if the carrier has scanned a label l. byCancellation is true while the label waits for a void
+// that only its order's cancellation has asked for. That void is not sent if the label is scanned first.
+const (
+	isScanned      = `(SELECT state = 'scanned' FROM label_tracking WHERE label_id = l.label_id) IS TRUE`
+	byCancellation = `(l.void_state = 'requested' AND EXISTS (
+		SELECT FROM carrier_calls AS c WHERE c.intent_id = l.intent_id AND c.outcome = 'cancel_requested' AND c.recorded_at = l.void_requested_at OFFSET 0
+	))`
+)
+
+// Spared is SQL that is true if the refusal of a label l comes from [Spare]. The code alone could be a carrier's.
+const Spared = `(l.void_state = 'refused' AND l.void_code = '` + string(Scanned) + `' AND EXISTS (
+	SELECT FROM carrier_calls AS c WHERE c.intent_id = l.intent_id AND c.outcome = 'void_withdrawn' AND c.recorded_at >= l.void_requested_at OFFSET 0
+))`
+
+// Spare ends the cancellation of a parcel that has already left, without asking the carrier. The void counts as refused, because
+// callers wait for that state or its event. The transaction must have locked the label.
+func Spare(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx], labelID, intentID uuid.UUID) error {
+	if _, err := tx.Exec(ctx, `
+		WITH refused AS (
+			UPDATE labels
+			SET void_state = 'refused', void_code = $3, void_message = 'not sent, because the carrier has scanned the parcel',
+				void_requested_at = coalesce(void_requested_at, now()), void_failures = 0, revision = revision + 1
+			WHERE label_id = $1
+		)
+		INSERT INTO carrier_calls (intent_id, kind, outcome, reason) VALUES ($2, 'settle', 'void_withdrawn', $3)`,
+		labelID, intentID, string(Scanned)); err != nil {
+		return fmt.Errorf("refusing the void of a scanned label: %w", err)
+	}
+	return events.Publish(ctx, tx, client, []uuid.UUID{intentID}, []events.Type{events.VoidRefused})
+}
+
+// spareIfScanned tracks a cancelled order's label once more, because its parcel may have left since the last check. If that
+// gives no result, the void is sent, because the caller has asked for it.
+func (v *Voider) spareIfScanned(ctx context.Context, p *pending, deadline time.Time) (spared bool, err error) {
+	if !p.unlessScanned {
+		return false, nil
+	}
+	if _, err := v.guard.Recheck(ctx, p.carrier, p.labelID, p.sentBefore, deadline); err != nil {
+		return false, err
+	}
+	err = v.store.txn.ByKey().QueryRow(ctx, `SELECT `+isScanned+` FROM labels AS l WHERE label_id = $1`, p.labelID).Scan(&spared)
+	if err != nil || !spared {
+		return false, err
+	}
+	return true, v.store.whileUnchanged(ctx, p, func(ctx context.Context, tx pgx.Tx) error {
+		return Spare(ctx, tx, v.store.river, p.labelID, p.intentID)
+	})
+}

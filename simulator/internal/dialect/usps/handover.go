@@ -1,0 +1,88 @@
+package usps
+
+import (
+	"encoding/base64"
+	"fmt"
+	"net/http"
+
+	"waybill/simulator/internal/core"
+	"waybill/simulator/internal/ledger"
+	"waybill/simulator/internal/render"
+	"waybill/simulator/internal/wire"
+)
+
+type scanFormRequest struct {
+	ImageInfo   map[string]string `json:"imageInfo"`
+	MailingDate string            `json:"mailingDate"`
+	Overwrite   bool              `json:"overwriteMailingDate"`
+	EntryZIP    string            `json:"entryFacilityZIPCode"`
+	Facility    string            `json:"destinationEntryFacilityType"`
+	From        map[string]string `json:"fromAddress"`
+	Shipment    struct {
+		TrackingNumbers []string `json:"trackingNumbers"`
+	} `json:"shipment"`
+}
+
+// scanForm refuses a request for its first ineligible label. USPS does not say whether it names the others.
+func (s *server) scanForm(w http.ResponseWriter, r *http.Request) {
+	var body scanFormRequest
+	_, err := wire.ReadJSON(w, r, &body)
+	numbers := body.Shipment.TrackingNumbers
+	if err != nil || len(numbers) == 0 || body.MailingDate == "" || body.Facility == "" {
+		refuse(w, http.StatusBadRequest, "", "body", "mailingDate, destinationEntryFacilityType and shipment are required.")
+		return
+	}
+	d := dialect.WithFailure(core.Undeliverable, refusal(http.StatusBadRequest, "160160", "status", "barcode "+numbers[0]+" is not eligible for SCAN Form"))
+	s.Manifest(w, r, core.ManifestOrder{
+		Dialect: d, ShipDate: body.MailingDate,
+		Choose: func() []string {
+			for _, no := range numbers {
+				if code, why := s.ineligible(no, body); code != "" {
+					refuse(w, http.StatusBadRequest, code, "barcode", "barcode "+no+" "+why)
+					return nil
+				}
+			}
+			return numbers
+		},
+		Respond: func(forms []ledger.Manifest, _ bool) {
+			wire.Reply(w, http.StatusOK, wire.Object{
+				"SCANFormMetaData": wire.Object{"mailingDate": body.MailingDate, "manifestNumber": forms[0].ID, "trackingNumbers": forms[0].TrackingNos},
+				"SCANFormImage":    base64.StdEncoding.EncodeToString(render.Manifest(forms[0])),
+			})
+		},
+	})
+}
+
+func (s *server) ineligible(trackingNo string, form scanFormRequest) (code, why string) {
+	p, found := s.Parcel(name, trackingNo)
+	if !found {
+		return "160039", "does not exist"
+	}
+	order := ledger.DecodeRequest[orderRequest](p.Record)
+	switch {
+	case len(p.Forms) > 0:
+		return "160040", "is already part of another SCAN Form with efn " + p.Forms[0].ID
+	case p.Voided:
+		return "160397", "has been canceled and is not eligible to be added to a SCAN Form"
+	case s.mailed(p.Record):
+		return "160398", "has manifested and is not eligible to be added to a SCAN Form"
+	case order.Package.MailingDate != form.MailingDate && !form.Overwrite:
+		return "160006", fmt.Sprintf("with mailing date %s does not match SCAN Form request mailing date %s", order.Package.MailingDate, form.MailingDate)
+	case order.FromAddress.ZIPCode != form.EntryZIP:
+		return "160161", fmt.Sprintf("with zip %s does not match SCAN Form request zip %s", order.FromAddress.ZIPCode, form.EntryZIP)
+	}
+	return "", ""
+}
+
+// formPending reports whether a label is on a SCAN form that is not yet processed. That takes USPS up to
+// 15 minutes. Here it takes one refused cancellation.
+func (s *server) formPending(charge ledger.Record) bool {
+	if len(s.Handovers.ManifestsOf(charge.TrackingNo)) == 0 {
+		return false
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	pending := !s.processed[charge.LabelID]
+	s.processed[charge.LabelID] = true
+	return pending
+}

@@ -1,0 +1,102 @@
+package simulator_test
+
+import (
+	"flag"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+	"github.com/stretchr/testify/require"
+
+	"waybill/simulator"
+	"waybill/simulator/internal/simtest"
+	"waybill/test/testfile"
+)
+
+var update = flag.Bool("update", false, "rewrite the golden files")
+
+// invoiceServer has five charges, of which the last is voided.
+func invoiceServer(t *testing.T) *simtest.Server {
+	t.Helper()
+	s := simtest.New(t, nil)
+	for _, reference := range []string{"REF1", "REF2", "REF3", "REF4"} {
+		s.Buy(t, reference)
+	}
+	_, label := s.Buy(t, "REF5")
+	s.Call(t, "POST", "/labels/"+label["label_id"].(string)+"/void", "")
+	return s
+}
+
+func TestInvoice(t *testing.T) {
+	t.Parallel()
+	for _, plants := range []string{
+		"", "double", "orphan", "wrong_amount", "unbilled", "after_void", "adjustment", "tax",
+		"invoice_level", "not_footing", "double,orphan,wrong_amount,unbilled,after_void",
+	} {
+		name := strings.ReplaceAll(plants, ",", "-")
+		if name == "" {
+			name = "honest"
+		}
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			path := "/_sim/invoice?format=neutral&plant=" + plants
+			s := invoiceServer(t)
+			status, got := s.CallRaw(t, "GET", path, "")
+			require.Equal(t, 200, status)
+			_, again := s.CallRaw(t, "GET", path, "")
+			require.Equal(t, string(got), string(again))
+			golden := filepath.Join("testdata", "invoice-"+name+".csv")
+			if *update {
+				require.NoError(t, os.WriteFile(golden, got, 0o600))
+			}
+			want := testfile.Read(t, golden)
+			require.Empty(t, cmp.Diff(want, string(got)))
+		})
+	}
+}
+
+func TestInvoiceRefuses(t *testing.T) {
+	t.Parallel()
+	s := invoiceServer(t)
+	for name, tt := range map[string]struct {
+		query  string
+		status int
+	}{
+		"UnknownFormat":   {"format=ups", 400},
+		"UnknownPlant":    {"plant=typo", 422},
+		"NothingToPlant":  {"plant=after_void,after_void", 422},
+		"MorePlantsThan4": {"plant=double,double,double,double,double", 422},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			status, resp := s.Call(t, "GET", "/_sim/invoice?"+tt.query, "")
+			require.Equal(t, tt.status, status)
+			require.NotEmpty(t, resp["message"])
+		})
+	}
+}
+
+func TestInvoiceOfAnEmptyLedger(t *testing.T) {
+	t.Parallel()
+	invoice, err := simtest.New(t, nil).Invoice()
+	require.NoError(t, err)
+	require.Equal(t, "invoice_no,invoice_date,carrier,account,currency,line_no,kind,tracking_no,"+
+		"reference,ship_date,description,amount,invoice_total\n", string(invoice))
+	_, err = simtest.New(t, nil).Invoice("orphan")
+	require.ErrorContains(t, err, "ledger is empty")
+}
+
+func TestInvoiceOmitsOtherDialects(t *testing.T) {
+	t.Parallel()
+	path := testfile.Temp(t, "ledger.jsonl", `{"seq":1,"kind":"charge","label_id":"a","tracking_no":"OURS","amount_cents":100}
+{"seq":2,"kind":"charge","label_id":"b","tracking_no":"THEIRS","amount_cents":100,"dialect":"fedex"}
+{"seq":3,"kind":"void","label_id":"b","tracking_no":"THEIRS","amount_cents":100}
+`)
+	s := simtest.New(t, func(c *simulator.Config) { c.LedgerPath = path })
+	invoice, err := s.Invoice()
+	require.NoError(t, err)
+	require.Contains(t, string(invoice), "OURS")
+	require.NotContains(t, string(invoice), "THEIRS")
+}
