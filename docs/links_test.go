@@ -23,18 +23,6 @@ var (
 	punctuation = regexp.MustCompile(`[^\pL\pN _-]`)
 )
 
-// forwardingPages only lead to another page. Released programs and alert rules name them.
-var forwardingPages = []string{"runbook.md", "invoice-formats.md", "finance/reconcile-reference.md"}
-
-// TestReleasedLinks checks the pages and sections that the alerts, errors and help of earlier releases name.
-func TestReleasedLinks(t *testing.T) {
-	t.Parallel()
-	for link := range strings.FieldsSeq(testfile.Read(t, "testdata/released-links.txt")) {
-		page, anchor, _ := strings.Cut(link, "#")
-		checkTarget(t, "a release", filepath.Join("..", page), anchor)
-	}
-}
-
 func TestLinks(t *testing.T) {
 	t.Parallel()
 	checkLinks(t, "..")
@@ -68,7 +56,7 @@ func TestInstalledManual(t *testing.T) {
 func TestEveryPageIsListed(t *testing.T) {
 	t.Parallel()
 	for _, page := range files(t, ".", `\.md$`) {
-		if page == "README.md" || slices.Contains(forwardingPages, page) {
+		if page == "README.md" {
 			continue
 		}
 		require.Contains(t, prose(t, "README.md"), "("+page+")")

@@ -28,7 +28,7 @@ func keepComments(dump, previous string) string {
 	})
 }
 
-// decidingTriggers hold business rules, which 0.7.0 leaves to them. A new rule belongs in Go.
+// decidingTriggers hold business rules, on which the previous release relies too. A new rule belongs in Go.
 var decidingTriggers = []string{"label_intents_erase", "labels_pass_hold", "labels_return_hold"}
 
 func TestEveryObjectHasAnOwnerAndAPurpose(t *testing.T) {

@@ -17,9 +17,6 @@ const (
 	undefinedColumn = "42703"
 )
 
-// previousRelease is the schema of the oldest release that can run beside this one.
-const previousRelease = 97
-
 // Check fails if the schema is not the one this binary needs, and says what to run. It changes
 // nothing, and works through a pooler.
 //
@@ -45,19 +42,17 @@ func check(ctx context.Context, pool *pgxpool.Pool, files fs.FS) error {
 		return err
 	}
 	var missing []string
-	skipsRelease := false
 	for _, f := range wanted {
 		if _, done := applied[f.version]; !done {
 			missing = append(missing, f.name)
-			skipsRelease = skipsRelease || f.version == previousRelease && len(applied) > 0
 		}
 	}
 	if len(missing) == 0 {
 		return checkRiver(ctx, pool)
 	}
 	err = fmt.Errorf("the database is older than this binary (it lacks %s): run \"waybill migrate\"", strings.Join(missing, ", "))
-	if skipsRelease {
-		err = fmt.Errorf("%w. This upgrade skips a release, so the running workers will stop buying, and you cannot roll back; "+
+	if skipsRelease(applied) {
+		err = fmt.Errorf("%w. This upgrade skips a release, so stop all programs first. You cannot roll back; "+
 			"see docs/operators/upgrading.md", err)
 	}
 	return err

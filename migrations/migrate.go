@@ -21,7 +21,8 @@ const lockID = 7_713_402_918_273
 //
 // Repeating it does nothing, and any number of processes may run it at once: they take turns. A
 // schema newer than this binary is left as it is. A file that was applied and has changed since
-// is refused before anything is done, and so is a schema that another program's River or migrations use.
+// is refused before anything is done, and so is a schema that another program's River or migrations use. A database
+// that is older than the previous release is refused while a worker holds a lease in it.
 //
 // A migration that cannot get its locks within a second is rolled back, and retried for up to an hour. Meanwhile,
 // [log/slog]'s default logger reports the blocking sessions.
@@ -79,6 +80,11 @@ func migrate(ctx context.Context, databaseURL string, files fs.FS, limits limits
 	}
 	if err := refuseChanged(wanted, applied); err != nil {
 		return err
+	}
+	if skipsRelease(applied) {
+		if err := refuseLeases(ctx, conn); err != nil {
+			return err
+		}
 	}
 	if err := r.migrateRiver(ctx, riverSchema); err != nil {
 		return err

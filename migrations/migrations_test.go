@@ -231,11 +231,11 @@ func TestCheck(t *testing.T) {
 		for _, tt := range []struct {
 			schema int
 			skips  bool
-		}{{97, false}, {87, true}, {74, true}, {64, true}, {49, true}, {28, true}} {
+		}{{103, false}, {97, true}, {87, true}, {74, true}, {64, true}, {49, true}, {28, true}} {
 			testdb.Exec(t, pool, `DELETE FROM schema_migrations WHERE version > $1`, tt.schema)
 			err := migrations.Check(t.Context(), pool)
 			require.ErrorContains(t, err, "older than this binary")
-			require.Equal(t, tt.skips, strings.Contains(err.Error(), "the running workers will stop buying"), "schema %d", tt.schema)
+			require.Equal(t, tt.skips, strings.Contains(err.Error(), "stop all programs first"), "schema %d", tt.schema)
 		}
 	})
 

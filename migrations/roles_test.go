@@ -1,10 +1,7 @@
 package migrations_test
 
 import (
-	"os"
-	"path/filepath"
 	"testing"
-	"testing/fstest"
 
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/stretchr/testify/require"
@@ -65,17 +62,7 @@ func TestGrant(t *testing.T) {
 
 func TestUpgradeExtendsGrants(t *testing.T) {
 	t.Parallel()
-	names, err := filepath.Glob("[0-9]*.sql")
-	require.NoError(t, err)
-	released := fstest.MapFS{}
-	for _, name := range names[:17] {
-		content, err := os.ReadFile(name)
-		require.NoError(t, err)
-		released[name] = &fstest.MapFile{Data: content}
-	}
-	url := testdb.Empty(t)
-	require.NoError(t, migrations.MigrateFiles(t.Context(), url, released))
-	pool := testdb.Pool(t, url)
+	url, pool := atSchema(t, 17)
 	analyst := testdb.Role(t, pool, `SELECT ON labels`)
 	reconcile := testdb.Role(t, pool, `SELECT, INSERT, UPDATE, DELETE ON invoices`, `INSERT ON labels`)
 	operator := testdb.Role(t, pool, `INSERT ON recoveries`)
@@ -101,6 +88,6 @@ func TestUpgradeExtendsGrants(t *testing.T) {
 	}
 	restricted := testdb.Pool(t, testdb.As(url, worker))
 	testdb.Exec(t, restricted, `UPDATE label_intents SET end_reason = ''`)
-	_, err = restricted.Exec(t.Context(), `UPDATE label_intents SET caller_id = ''`)
+	_, err := restricted.Exec(t.Context(), `UPDATE label_intents SET caller_id = ''`)
 	require.ErrorContains(t, err, "permission denied")
 }

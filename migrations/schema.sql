@@ -1183,11 +1183,6 @@ CREATE TABLE public.month_details (
     CONSTRAINT journal_entries_cents_check CHECK ((cents <> 0))
 );
 
--- storage/objectstore: The queue of deletions of release 0.2, which its trigger keeps empty.
-CREATE TABLE public.object_deletions (
-    object_key text NOT NULL COLLATE pg_catalog."C"
-);
-
 -- order/records: The console's search index, which it fills in the background.
 CREATE TABLE public.order_search (
     created_at timestamp with time zone NOT NULL,
@@ -1199,7 +1194,7 @@ CREATE TABLE public.order_search (
     personal text NOT NULL,
     personal_words text NOT NULL,
     trigrams smallint[] NOT NULL,
-    with_email boolean DEFAULT false NOT NULL
+    with_email boolean DEFAULT true NOT NULL
 );
 
 -- order/records: One row with the positions of the search indexer's passes.
@@ -1818,9 +1813,6 @@ ALTER TABLE ONLY public.month_entries
 ALTER TABLE ONLY public.month_reopenings
     ADD CONSTRAINT month_reopenings_pkey PRIMARY KEY (month, revision);
 
-ALTER TABLE ONLY public.object_deletions
-    ADD CONSTRAINT object_deletions_pkey PRIMARY KEY (object_key);
-
 ALTER TABLE ONLY public.order_search
     ADD CONSTRAINT order_search_pkey PRIMARY KEY (created_at, intent_id);
 
@@ -2240,20 +2232,11 @@ CREATE TRIGGER carrier_calls_cancellation AFTER INSERT ON public.carrier_calls F
 -- outbox/maintenance: Enforces that no carrier's text enters the timeline of an erased order.
 CREATE TRIGGER carrier_calls_drop_text BEFORE INSERT ON public.carrier_calls FOR EACH ROW WHEN (((new.carrier_message <> ''::text) AND (new.actor IS NULL))) EXECUTE FUNCTION public.drop_text_of_erased('carrier_message');
 
--- outbox/internal/dispatch: Covers for release 0.7 during an upgrade, by dating a permit that moves to another account.
-CREATE TRIGGER dispatch_permits_moved BEFORE UPDATE OF carrier ON public.dispatch_permits FOR EACH ROW WHEN (((new.carrier <> old.carrier) AND (new.granted_at = old.granted_at))) EXECUTE FUNCTION public.date_reused_row('granted_at');
-
 -- outbox/internal/txn: Enforces that a worker older than the previous release gets no lease.
-CREATE TRIGGER idempotency_keys_gate BEFORE UPDATE OF lease_token ON public.idempotency_keys FOR EACH ROW WHEN (((new.lease_token IS NOT NULL) AND (new.lease_token IS DISTINCT FROM old.lease_token) AND (COALESCE((NULLIF(current_setting('waybill.worker_schema'::text, true), ''::text))::integer, 0) < 88))) EXECUTE FUNCTION public.refuse_outdated_worker();
+CREATE TRIGGER idempotency_keys_gate BEFORE UPDATE OF lease_token ON public.idempotency_keys FOR EACH ROW WHEN (((new.lease_token IS NOT NULL) AND (new.lease_token IS DISTINCT FROM old.lease_token) AND (COALESCE((NULLIF(current_setting('waybill.worker_schema'::text, true), ''::text))::integer, 0) < 98))) EXECUTE FUNCTION public.refuse_outdated_worker();
 
 -- reconcile/store: Enforces that an invoice's lines are deleted with it, in place of a foreign key.
 CREATE TRIGGER invoices_take_their_lines AFTER DELETE ON public.invoices REFERENCING OLD TABLE AS gone FOR EACH STATEMENT EXECUTE FUNCTION public.delete_lines_of_invoices();
-
--- outbox/void: Covers for a call of release 0.1 that is in flight during a direct upgrade, by voiding the label of a cancelled order.
-CREATE CONSTRAINT TRIGGER label_intents_cancelled_purchase AFTER UPDATE OF finished_at ON public.label_intents DEFERRABLE INITIALLY DEFERRED FOR EACH ROW WHEN (((new.state = 'purchased'::text) AND (old.state <> 'purchased'::text) AND (new.cancelled_by IS NOT NULL))) EXECUTE FUNCTION public.void_cancelled_purchase();
-
--- outbox/query: Covers for a call of release 0.1 that is in flight during a direct upgrade, by setting the end_reason that lists need.
-CREATE TRIGGER label_intents_end_reason AFTER UPDATE OF finished_at ON public.label_intents FOR EACH ROW WHEN (((new.state = ANY (ARRAY['rejected'::text, 'failed'::text])) AND (new.end_reason IS NULL))) EXECUTE FUNCTION public.default_end_reason();
 
 -- outbox/maintenance: Erases an order's personal data in other tables when erased_at is set.
 CREATE TRIGGER label_intents_erase AFTER UPDATE OF erased_at ON public.label_intents FOR EACH ROW WHEN (((old.erased_at IS NULL) AND (new.erased_at IS NOT NULL))) EXECUTE FUNCTION public.erase_order();
@@ -2347,12 +2330,6 @@ CREATE TRIGGER manifest_labels_mark_new AFTER INSERT ON public.manifest_labels R
 
 -- reconcile/books: Enforces that a closed month is not closed again, by numbering each close after the last reopening.
 CREATE TRIGGER number_month_close BEFORE INSERT ON public.month_closes FOR EACH ROW EXECUTE FUNCTION public.number_month_close();
-
--- storage/objectstore: Covers for release 0.2 during a direct upgrade, by moving its deletions to document_deletions.
-CREATE TRIGGER redirect BEFORE INSERT ON public.object_deletions FOR EACH ROW EXECUTE FUNCTION public.redirect_object_deletion();
-
--- outbox/internal/dispatch: Covers for release 0.7 during an upgrade, by dating a renewed reservation under the account's lock.
-CREATE TRIGGER spend_reservations_renewed BEFORE UPDATE OF reserved_at ON public.spend_reservations FOR EACH ROW WHEN ((new.reserved_at = now())) EXECUTE FUNCTION public.date_reused_row('reserved_at');
 
 ALTER TABLE ONLY public.allocations
     ADD CONSTRAINT allocations_reverses_fkey FOREIGN KEY (reverses) REFERENCES public.allocations(allocation_id);
@@ -2484,7 +2461,7 @@ CREATE VIEW public.live_processes AS
 
 -- order/fleet: The workers that are too old to buy.
 CREATE VIEW public.outdated_workers AS
-    SELECT process_id, accounts, seen_at FROM processes WHERE program = 'worker' AND (release IS NULL OR release = '0.6.0');
+    SELECT process_id, accounts, seen_at FROM processes WHERE program = 'worker' AND (release IS NULL OR release IN ('0.6.0', '0.7.0'));
 
 -- outbox/accountstate: The accounts that have had no worker for long enough to count as removed.
 CREATE VIEW public.removed_accounts AS
@@ -2537,26 +2514,6 @@ BEGIN
     PERFORM pg_advisory_xact_lock_shared('order_search'::regclass::oid::integer, 0);
     UPDATE order_search SET stale = true, identifiers = '', personal = '', personal_words = '', trigrams = '{}'
     WHERE intent_id = intent AND created_at = (SELECT created_at FROM label_intents WHERE intent_id = intent);
-END $function$;
-
--- outbox/internal/dispatch: Sets the column that its argument names to the current time.
-CREATE OR REPLACE FUNCTION public.date_reused_row()
- RETURNS trigger
- LANGUAGE plpgsql
-AS $function$
-BEGIN
-    RETURN jsonb_populate_record(NEW, jsonb_build_object(TG_ARGV[0], clock_timestamp()));
-END
-$function$;
-
--- outbox/query: Gives a rejected or failed order an empty end_reason.
-CREATE OR REPLACE FUNCTION public.default_end_reason()
- RETURNS trigger
- LANGUAGE plpgsql
-AS $function$
-BEGIN
-    UPDATE label_intents SET end_reason = '' WHERE intent_id = NEW.intent_id;
-    RETURN NULL;
 END $function$;
 
 -- outbox/query: Deletes the changes of deleted labels.
@@ -2958,18 +2915,6 @@ BEGIN
     RETURN NULL;
 END $function$;
 
--- storage/objectstore: Queues a deletion in document_deletions instead of object_deletions.
-CREATE OR REPLACE FUNCTION public.redirect_object_deletion()
- RETURNS trigger
- LANGUAGE plpgsql
-AS $function$
-BEGIN
-    INSERT INTO document_deletions (object_key, store_id) VALUES (NEW.object_key, document_store_id(NEW.object_key))
-    ON CONFLICT DO NOTHING;
-    RETURN NULL;
-END
-$function$;
-
 -- outbox/accept: Raises a unique violation if a new order repeats an archived one.
 CREATE OR REPLACE FUNCTION public.refuse_archived_duplicates()
  RETURNS trigger
@@ -3059,15 +3004,4 @@ BEGIN
         WHERE c.intent_id = intent AND c.outcome = 'skipped' AND c.reason IN ('unsuitable_billing', 'unsuitable_packaging', 'unsuitable_shipment')
             AND lost_since < release_0_4_retired_at()
     );
-END $function$;
-
--- outbox/void: Requests the void of a cancelled order's label.
-CREATE OR REPLACE FUNCTION public.void_cancelled_purchase()
- RETURNS trigger
- LANGUAGE plpgsql
-AS $function$
-BEGIN
-    UPDATE labels SET void_state = 'requested', void_requested_at = now(), revision = revision + 1
-    WHERE label_id = NEW.label_id AND void_state = 'none';
-    RETURN NULL;
 END $function$;

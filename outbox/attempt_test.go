@@ -599,7 +599,7 @@ func TestLostLease(t *testing.T) {
 		theirs := mine
 		theirs.Lease.Token, theirs.LabelID = uuid.New(), uuid.New()
 		theirs.Conclusion = machine.Conclusion{State: machine.Rejected, Reason: machine.RefusedPermanently, Closes: machine.AllCalls}
-		b.exec(`SET LOCAL waybill.worker_schema = 88; UPDATE idempotency_keys SET lease_token = '` + theirs.Lease.Token.String() + `'`)
+		b.exec(`SET LOCAL waybill.worker_schema = 98; UPDATE idempotency_keys SET lease_token = '` + theirs.Lease.Token.String() + `'`)
 		for _, offer := range []struct {
 			item intent.Result
 			want intent.Completion

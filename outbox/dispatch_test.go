@@ -215,7 +215,7 @@ func TestEndedOrderUsesNoSlot(t *testing.T) {
 	ended, next := b.parked(), b.parked()
 	_, err := b.box.Cancel(t.Context(), "fulfilment", ended, "")
 	require.NoError(t, err)
-	b.exec(`UPDATE dispatch_tickets SET wake_at = NULL`) // An API of an earlier release wakes nothing.
+	b.exec(`UPDATE dispatch_tickets SET wake_at = NULL`) // As if the round had more tickets to wake than it takes at once.
 	b.nextSlot()
 	require.Equal(t, []uuid.UUID{next}, b.released())
 	require.Zero(t, b.count(`SELECT count(*) FROM dispatch_tickets`))

@@ -11,7 +11,6 @@ import (
 
 	"waybill/outbox/machine"
 	"waybill/outbox/query"
-	"waybill/outbox/void"
 )
 
 // grantsLease reports whether the database gives the intent's lease to a worker that declares the schema. A
@@ -35,7 +34,7 @@ func (b *testBundle) grantsLease(id uuid.UUID, schema string) (granted bool) {
 // oldestWorker returns the lowest schema that a worker can declare to get the intent's lease.
 func (b *testBundle) oldestWorker(id uuid.UUID) (schema int) {
 	b.t.Helper()
-	for schema < 100 && !b.grantsLease(id, strconv.Itoa(schema)) {
+	for schema < 200 && !b.grantsLease(id, strconv.Itoa(schema)) {
 		schema++
 	}
 	return schema
@@ -45,13 +44,13 @@ func TestThePreviousReleaseIsTheOldestThatGetsALease(t *testing.T) {
 	t.Parallel()
 	b := setup(t, keyed)
 	_, id := b.accepted()
-	require.Equal(t, 88, b.oldestWorker(id))
+	require.Equal(t, 98, b.oldestWorker(id))
 }
 
-// Workers of releases 0.3 and 0.4 declare 42, those of 0.5.0 declare 65, and those of 0.6.0 declare 75.
+// Workers of releases 0.3 and 0.4 declare 42, those of 0.5.0 declare 65, those of 0.6.0 declare 75, and those of 0.7.0 declare 88.
 func TestAnOutdatedWorkerGetsNoLease(t *testing.T) {
 	t.Parallel()
-	for _, schema := range []string{"42", "65", "75"} {
+	for _, schema := range []string{"42", "65", "75", "88"} {
 		t.Run(schema, func(t *testing.T) {
 			t.Parallel()
 			b := setup(t, keyed)
@@ -116,14 +115,4 @@ func TestThisWorkerRefusesALaterOrder(t *testing.T) {
 			require.Zero(t, b.carrier.callCount())
 		})
 	}
-}
-
-func TestAnOldWorkerCannotKeepACancelledLabel(t *testing.T) {
-	t.Parallel()
-	b := setup(t, keyed)
-	_, id := b.accepted()
-	// A schema 17 worker can have a call in flight during the upgrade, and does not read the mark on the key.
-	b.carrier.onCall = func() { b.exec(`UPDATE label_intents SET cancelled_by = 'shop'`) }
-	require.NoError(t, b.work(id))
-	require.Equal(t, void.Requested, b.label("fulfilment", b.intent(id).LabelID).VoidState)
 }

@@ -59,8 +59,8 @@ func TestIntentsAreListedByState(t *testing.T) {
 			want[state], want[""] = append(want[state], id), append(want[""], id)
 		}
 	}
-	_, old := b.accepted() // Ended as a schema 17 worker does it.
-	b.exec(`UPDATE label_intents SET state = 'failed', finished_at = now() WHERE intent_id = $1`, old)
+	_, old := b.accepted() // Ended as the upgrade leaves an order of schema 17.
+	b.exec(`UPDATE label_intents SET state = 'failed', end_reason = '', finished_at = now() WHERE intent_id = $1`, old)
 	want[machine.Failed], want[""] = append(want[machine.Failed], old), append(want[""], old)
 	for state, ids := range want {
 		page := query.Page{Limit: 1}

@@ -125,33 +125,6 @@ func TestSpendLimitIsExactAfterTheClockIsSetBack(t *testing.T) {
 	require.Equal(t, "spend_reserved", b.waiting(b.parked()).Reason)
 }
 
-func TestLimitsCountTheCallsOfThePreviousReleaseUnderASnapshot(t *testing.T) {
-	t.Parallel()
-	b := setup(t, keyed, frozen)
-	b.limitSpend(1200)
-	b.attempted()
-	b.dispatchUnderSnapshot()
-	id, _ := b.inFlight()
-	b.exec(`UPDATE spend_reservations SET carrier = 'spare'`)
-	b.exec(`UPDATE dispatch_permits SET carrier = 'spare'`)
-	old, err := b.db.Begin(t.Context())
-	require.NoError(t, err)
-	began := testdb.Value[time.Time](t, old, `SELECT now()`)
-	for testdb.Value[bool](t, b.db, `SELECT now() < $1`, began.Add(250*time.Millisecond)) {
-		b.advance()
-	}
-	b.advance()
-
-	// These are the assignments with which 0.7.0 moves a call to another account.
-	moved := testdb.Value[time.Time](t, old, `SELECT clock_timestamp()`)
-	testdb.Exec(t, old, `UPDATE dispatch_permits SET carrier = 'sim' WHERE work_id = $1`, id)
-	testdb.Exec(t, old, `UPDATE spend_reservations SET carrier = 'sim', in_doubt = false, reserved_at = now() WHERE intent_id = $1`, id)
-	require.NoError(t, old.Commit(t.Context()))
-
-	require.Equal(t, "spend_reserved", b.waiting(b.parked()).Reason)
-	require.Equal(t, 1, b.count(`SELECT count(*) FROM dispatch_permits WHERE granted_at >= $1`, moved))
-}
-
 func TestOnlyARecentSubtotalOfTodayCounts(t *testing.T) {
 	t.Parallel()
 	for change, want := range map[string]accountstate.State{

@@ -73,7 +73,7 @@ func (s *Sender) Sweep(ctx context.Context) error {
 	if err := errors.Join(s.markBacklogs(ctx), s.giveUpBacklogs(ctx)); err != nil {
 		return err
 	}
-	return errors.Join(sweep(ctx, "restoring Kafka events", s.restoreForKafka), sweep(ctx, "deleting old events", s.deleteOld))
+	return sweep(ctx, "deleting old events", s.deleteOld)
 }
 
 // sweep repeats a statement until it changes less than a full batch.
@@ -89,28 +89,6 @@ func sweep(ctx context.Context, what string, batch func(context.Context) (pgconn
 		monitor.Progress(ctx, 0)
 	}
 	return nil
-}
-
-// restoreForKafka makes the events that an earlier release has given up by their age due again, once their topic works.
-func (s *Sender) restoreForKafka(ctx context.Context) (pgconn.CommandTag, error) {
-	return s.db.Exec(ctx, `
-		UPDATE webhook_deliveries
-		SET state = 'due', ended_at = NULL
-		WHERE ctid = ANY (ARRAY(
-			SELECT d.ctid
-			FROM webhook_endpoints AS e
-			CROSS JOIN LATERAL (
-				SELECT d.ctid
-				FROM webhook_deliveries AS d
-				WHERE d.endpoint_id = e.endpoint_id AND d.state = 'given_up'
-					AND d.ended_at > now() - make_interval(secs => $1)
-				ORDER BY d.event_id
-				LIMIT $2
-				FOR UPDATE SKIP LOCKED
-			) AS d
-			WHERE e.disabled_at IS NULL AND e.failures = 0 AND `+isTopic+`
-			LIMIT $2
-		))`, retention.Seconds(), sweepBatch)
 }
 
 // endedEvents is the index from whose start old events are deleted.

@@ -19,6 +19,7 @@ import (
 
 	"waybill/internal/kafka"
 	"waybill/test/kafkarig"
+	"waybill/test/testfile"
 )
 
 // topicWorld is a world with one Kafka endpoint.
@@ -368,8 +369,8 @@ func TestKafkaPublishesNothingWhileHeldOrDisabled(t *testing.T) {
 	require.NoError(t, w.sender.Sweep(t.Context()))
 	require.Equal(t, 1, w.count(countDue), "a disabled endpoint keeps its events")
 	w.exec(`UPDATE webhook_deliveries SET state = 'given_up', ended_at = now()`) // As a worker of schema 49 did.
+	w.exec(testfile.Migration(t, "0104_convert_old_rows.sql"))
 	require.NoError(t, w.endpoints.Enable(t.Context(), w.id))
-	require.NoError(t, w.sender.Sweep(t.Context()))
 	w.publish(p)
 	w.requireOnceInOrder(0)
 }

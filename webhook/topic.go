@@ -11,7 +11,7 @@ import (
 )
 
 // A Kafka topic is an endpoint whose URL is topicScheme and the topic's name. Its rests_until is always
-// 'infinity', so the workers of earlier releases, which would treat it as a webhook, never take its events.
+// 'infinity', so the sender of webhooks never takes its events.
 const (
 	topicScheme = "kafka:"
 

@@ -17,6 +17,7 @@ import (
 	"waybill/app/caller"
 	"waybill/order/printing/printingtest"
 	"waybill/order/records"
+	"waybill/test/testfile"
 )
 
 // search submits the search form and returns the path that it leads to.
@@ -117,9 +118,11 @@ func TestEarlierIndexRowsGainEmailAddresses(t *testing.T) {
 	v.history(1)
 	v.index()
 	v.set(v.value(`SELECT intent_id FROM label_intents`), `{"ship_to": {"email": "Ada.Jones+shop@example.com", "country": "US"}}`)
-	v.exec(`UPDATE order_search SET with_email = DEFAULT`)
+	v.exec(`UPDATE order_search SET with_email = false`)
 	const address = "ada.jones+shop@example.com"
-	v.sees(v.search(address), "still being indexed")
+	v.index()
+	require.Empty(t, v.found(address))
+	v.exec(testfile.Migration(t, "0104_convert_old_rows.sql"))
 	v.index()
 	require.Len(t, v.found(address), 1)
 	require.NotContains(t, v.sees(v.search(address, "list", "1")).body, "still being indexed")

@@ -87,7 +87,6 @@ func (w *worker) housekeeping(ctx context.Context) *sync.WaitGroup {
 		start("refresh "+table.Name, pace{every: refreshEvery, rows: dead},
 			drain(func(ctx context.Context) (int, error) { return table.Maintain(ctx, w.pool) }))
 	}
-	every("repair order_views", time.Minute, records.RepairViews(w.pool))
 	every("sweep", sweepEvery, drain(o.Maintenance.SweepKeys))
 	// The alert ServiceDown uses this name.
 	start("gauge", pace{every: gaugeEvery, rows: func() int { return dead() + rowsPerParked*o.Maintenance.Parked() }}, o.Maintenance.Gauge)

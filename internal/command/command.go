@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -122,9 +123,8 @@ func newParser(p *Process, name, description string, cli any, env environment) (
 		kong.Resolvers(kong.ResolverFunc(env.resolve)),
 		kong.ValueFormatter(env.help),
 		kong.PostBuild(func(k *kong.Kong) error {
-			// The waybill binary has these commands at its top level. They still work here, as hidden aliases.
-			for _, child := range k.Model.Children {
-				child.Hidden = child.Hidden || Parent(p.Ctx) != "" && child.Tag.Has("toplevel")
+			if Parent(p.Ctx) != "" { // The waybill binary has these commands at its top level instead.
+				k.Model.Children = slices.DeleteFunc(k.Model.Children, func(child *kong.Node) bool { return child.Tag.Has("toplevel") })
 			}
 			return nil
 		}),

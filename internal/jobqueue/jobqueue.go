@@ -19,7 +19,7 @@ const frontLead = 200 * 365 * 24 * time.Hour
 const lowestPriority = 4
 
 var (
-	// lastFront is the latest time of a job at the front. Release 0.7.0 gives that time to all of them.
+	// lastFront is the latest time of a job at the front.
 	lastFront = time.Unix(0, 0)
 
 	endOfTime = time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)

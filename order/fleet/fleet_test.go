@@ -118,7 +118,7 @@ func TestAWorkerOfSchema49IsOutdated(t *testing.T) {
 	require.Equal(t, []string{"a", "b"}, running.EarlierAccounts)
 }
 
-func TestAWorkerOfSchema64To87IsOutdated(t *testing.T) {
+func TestAWorkerOfSchema64To97IsOutdated(t *testing.T) {
 	t.Parallel()
 	db := testdb.New(t)
 	testdb.Exec(t, db, `
@@ -131,14 +131,15 @@ func TestAWorkerOfSchema64To87IsOutdated(t *testing.T) {
 			('old numbered', '0.5.0', NULL, now()),
 			('old release', '0.6.0', '0.6.0', now()),
 			('old release renamed', 'eb30429c', '0.6.0', now()),
-			('previous', '0.7.0', '0.7.0', now()),
-			('previous renamed', '313967a8', '0.7.0', now()),
-			('current renamed', 'unknown', '0.8.0', '2020-01-01')
+			('old second release', '0.7.0', '0.7.0', now()),
+			('previous', '0.8.0', '0.8.0', now()),
+			('previous renamed', '4a24100c', '0.8.0', now()),
+			('current renamed', 'unknown', '0.9.0', '2020-01-01')
 		) AS workers (account, version, release, started_at)`)
 	running, err := Read(t.Context(), db)
 	require.NoError(t, err)
 	require.Len(t, running.Processes, 3)
-	require.Equal(t, []string{"old image", "old numbered", "old package", "old release", "old release renamed", "old renamed"}, running.EarlierAccounts)
+	require.Equal(t, []string{"old image", "old numbered", "old package", "old release", "old release renamed", "old renamed", "old second release"}, running.EarlierAccounts)
 }
 
 func TestOnlyWorkersReportWebhookNetworks(t *testing.T) {

@@ -51,11 +51,6 @@ const (
 	newestPass = `SELECT created_at, intent_id, ` + notIndexed + ` FROM label_intents AS i
 		WHERE (created_at, intent_id) > ($1, $2) ORDER BY created_at DESC, intent_id DESC LIMIT $3`
 
-	// outdatedPass finds the rows that an earlier release built. They leave the pass when they are rebuilt, so it keeps no position.
-	outdated     = `order_search WHERE NOT stale AND NOT with_email`
-	outdatedPass = `SELECT created_at, intent_id, true FROM ` + outdated + `
-		AND (created_at, intent_id) > ($1, $2) ORDER BY created_at DESC, intent_id DESC LIMIT $3`
-
 	// stalePass finds the rows that were cleared, or whose intent has finished since they were built.
 	stalePass = `SELECT created_at, intent_id,
 			identifiers = '' OR (SELECT finished_at IS NOT NULL FROM label_intents WHERE intent_id = s.intent_id) IS TRUE
@@ -88,12 +83,11 @@ func (s Store) Index(ctx context.Context) (rest time.Duration, err error) {
 		moreNew, newErr := x.run(ctx, fmt.Sprintf(forwardPass, "5 seconds"), &x.indexed, scanBatch)
 		moreLate, lateErr := x.run(ctx, fmt.Sprintf(forwardPass, "10 minutes"), &x.verified, scanBatch)
 		moreStale, staleErr := x.rebuild(ctx)
-		moreOutdated, outdatedErr := x.run(ctx, outdatedPass, &position{}, indexBatch)
-		if err := cmp.Or(newErr, lateErr, staleErr, outdatedErr); err != nil {
+		if err := cmp.Or(newErr, lateErr, staleErr); err != nil {
 			return err
 		}
 		least := indexEvery
-		if moreNew || moreLate || moreStale || moreOutdated {
+		if moreNew || moreLate || moreStale {
 			least = 0
 		}
 		var lag time.Duration
@@ -123,7 +117,7 @@ func (s Store) RefreshIndex(ctx context.Context) (missingSince *time.Time, err e
 			return err
 		}
 		return x.tx.QueryRow(ctx, `
-			SELECT least(CASE WHEN count(*) > $3 THEN min(created_at) END, (SELECT min(created_at) FROM `+outdated+`)) FROM (
+			SELECT CASE WHEN count(*) > $3 THEN min(created_at) END FROM (
 				SELECT created_at FROM label_intents WHERE (created_at, intent_id) > ($1, $2) ORDER BY created_at, intent_id LIMIT $3 + 1
 			) AS ahead`, x.indexed.At, x.indexed.ID, indexBatch).Scan(&missingSince)
 	})

@@ -74,13 +74,12 @@ func (x *indexer) index(ctx context.Context, ids []uuid.UUID) error {
 		return err
 	}
 	_, err = x.tx.Exec(ctx, `
-		INSERT INTO order_search (created_at, intent_id, stale, carrier, shop, identifiers, personal, personal_words, trigrams, with_email)
-		-- Covers for release 0.4 during a direct upgrade. Its API may rebuild a stale row, and would drop the email address.
-		SELECT created_at, intent_id, stale, carrier, shop, identifiers, personal, personal_words, trigrams, NOT stale
+		INSERT INTO order_search (created_at, intent_id, stale, carrier, shop, identifiers, personal, personal_words, trigrams)
+		SELECT created_at, intent_id, stale, carrier, shop, identifiers, personal, personal_words, trigrams
 		FROM json_populate_recordset(NULL::order_search, $1::text::json)
 		ON CONFLICT (created_at, intent_id) DO UPDATE
-		SET (stale, carrier, identifiers, personal, personal_words, trigrams, with_email) =
-			(excluded.stale, excluded.carrier, excluded.identifiers, excluded.personal, excluded.personal_words, excluded.trigrams, excluded.with_email)`,
+		SET (stale, carrier, identifiers, personal, personal_words, trigrams) =
+			(excluded.stale, excluded.carrier, excluded.identifiers, excluded.personal, excluded.personal_words, excluded.trigrams)`,
 		string(encoded))
 	return err
 }

@@ -57,9 +57,6 @@ type Submission struct {
 	// FirstSentAt is when the caller first sent this order, or zero if it does not say. It is not part of the
 	// fingerprint, but must be the same in every retry. During a recovery, it can show that the order is new.
 	FirstSentAt time.Time
-
-	// Deprecated: DefaultsOnly has no effect.
-	DefaultsOnly bool
 }
 
 // Equivalents recognises the fingerprints of an order that can be spelled in several ways. It is asked only about a

@@ -13,19 +13,13 @@ import (
 	"waybill/storage/objectstore"
 )
 
-// releasedErasure is the statement with which older programs erase documents.
-const releasedErasure = `
-	WITH deleted AS (DELETE FROM label_documents RETURNING object_key)
-	INSERT INTO object_deletions (object_key) SELECT object_key FROM deleted WHERE object_key IS NOT NULL`
-
-func TestOlderProgramsQueueButCannotDelete(t *testing.T) {
+func TestErasureDeletesTheObjectsOfEveryRelease(t *testing.T) {
 	t.Parallel()
 	d := newDatabase(t)
-	d.buyAsReleased(first)
+	old, _ := d.buyAsReleased(first)
 	p := d.owner(first)
-	p.buy()
-	d.exec(releasedErasure)
-	require.Zero(t, d.count(`object_deletions`))
+	d.erase(old)
+	d.erase(p.buy())
 	require.Equal(t, 2, p.run(p.files.DeleteObjects))
 	require.Empty(t, d.buckets[first].documents())
 }
@@ -88,7 +82,7 @@ func TestObjectsOfLostPurchasesOutlastARecovery(t *testing.T) {
 		require.NoError(t, d.buckets[first].Put(t.Context(), lost[i], []byte("x")))
 	}
 	d.exec(`INSERT INTO maintenance_cursors (orphans_after) VALUES ('')`)
-	d.exec(`INSERT INTO object_deletions VALUES ($1)`, lost[0]) // An older worker's search found it first.
+	d.exec(`INSERT INTO document_deletions (object_key) VALUES ($1)`, lost[0]) // An earlier release queued it.
 	d.exec(`INSERT INTO recoveries (lost_since, began_by, began_why) VALUES (now(), 'ada', 'restore')`)
 	d.erase(erased)
 	require.Zero(t, p.run(p.files.FindOrphans))

@@ -65,7 +65,7 @@ func (s *Stores) renew(ctx context.Context, checkErr error) error {
 	s.reportAll(records, question, checkErr)
 	for _, r := range records {
 		if r.location == s.location {
-			p.id, p.state, p.until = r.id, r.forUploads(question), readAt.Add(proofLasts-r.current.now.Sub(r.checkedAt))
+			p.id, p.state, p.until = r.id, r.standing(question), readAt.Add(proofLasts-r.current.now.Sub(r.checkedAt))
 		}
 	}
 	s.permit.Store(p)
@@ -74,7 +74,7 @@ func (s *Stores) renew(ctx context.Context, checkErr error) error {
 
 func (s *Stores) reportAll(records []record, question string, checkErr error) {
 	for _, r := range records {
-		s.report(r.location, r.forUploads(question), checkErr)
+		s.report(r.location, r.standing(question), checkErr)
 	}
 	for location := range s.logged.Range {
 		if !slices.ContainsFunc(records, func(r record) bool { return r.location == location }) {
@@ -95,8 +95,6 @@ func (s *Stores) report(location string, state State, checkErr error) {
 	switch {
 	case state == Owner || state.Temporary():
 		logger.Info(meaning)
-	case state == APIOutdated:
-		logger.Warn("uploads are stopped: "+meaning, zap.String("remedy", remedy))
 	default:
 		logger.Error("uploads and deletions are stopped: "+meaning, zap.String("remedy", remedy), zap.Error(checkErr))
 	}

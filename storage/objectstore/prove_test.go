@@ -263,26 +263,3 @@ func TestFirstClaim(t *testing.T) {
 		})
 	}
 }
-
-func TestUploadsWaitForAPIsThatCannotReadThem(t *testing.T) {
-	t.Parallel()
-	d := newDatabase(t)
-	worker := d.owner(first)
-	d.exec(`
-		SET session_replication_role = replica;
-		INSERT INTO label_intents (intent_id, caller_id, idem_key, request_hash, request_id, order_id, parcel_no, label_version, carrier, reference, request)
-		VALUES (gen_random_uuid(), 'shop', 'ship:1:1:1', sha256(''), 'r', 1, 1, 1, 'sim', 'REF', '{}');
-		RESET session_replication_role`)
-	require.Equal(t, objectstore.APIOutdated, worker.tick())
-	worker.requireReadable(worker.buy())
-	require.Empty(t, d.buckets[first].documents())
-
-	d.exec(`
-		INSERT INTO processes (process_id, program, version, host, accounts, defaults, document_store, started_at)
-		VALUES (gen_random_uuid(), 'api', 'v9', 'h', '{}', '', '', now() - interval '1 hour')`)
-	require.Equal(t, objectstore.APIOutdated, worker.tick(), "both releases accept orders")
-	d.exec(`UPDATE label_intents SET created_at = now() - interval '11 minutes'`)
-	require.Equal(t, objectstore.Owner, worker.tick())
-	worker.buy()
-	require.Len(t, d.buckets[first].documents(), 1)
-}

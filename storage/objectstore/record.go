@@ -33,18 +33,8 @@ type record struct {
 	current struct {
 		now, acknowledgedAt time.Time
 		server              string
-		outdatedAPI         bool
 	}
 }
-
-// outdatedAPI tests for an API of schema 17, which serves an uploaded document as an empty file. Such an API
-// does not register itself, but only it writes request format 1. It counts as replaced once a newer API has
-// started after its last order, or has run for ten minutes without another.
-const outdatedAPI = `EXISTS (
-	SELECT FROM (SELECT created_at, request_format FROM label_intents ORDER BY created_at DESC LIMIT 100) AS i
-	WHERE i.request_format = 1 AND NOT EXISTS (
-		SELECT FROM processes AS p
-		WHERE p.program = 'api' AND (p.started_at > i.created_at OR i.created_at < now() - interval '10 minutes')))`
 
 // recordColumns reads a row of document_stores.
 func recordColumns(r *record) columns.List {
@@ -68,7 +58,6 @@ func recordColumns(r *record) columns.List {
 		// The server changes with a restart, a failover and every kind of copy.
 		columns.Read(`concat_ws('/', extract(epoch FROM pg_postmaster_start_time()),
 		(SELECT oid FROM pg_database WHERE datname = current_database()), 'document_stores'::regclass::oid)`, &r.current.server),
-		columns.Read(outdatedAPI, &r.current.outdatedAPI),
 	}
 }
 
@@ -128,13 +117,4 @@ func (r record) standing(question string) State {
 	default:
 		return r.state
 	}
-}
-
-// forUploads is standing, unless uploads must wait for the APIs.
-func (r record) forUploads(question string) State {
-	state := r.standing(question)
-	if state == Owner && r.current.outdatedAPI {
-		return APIOutdated
-	}
-	return state
 }

@@ -16,7 +16,6 @@ const (
 	Shared        State = "shared"
 	WrongPlace    State = "wrong_place"
 	MarkerMissing State = "marker_missing"
-	APIOutdated   State = "api_outdated"
 )
 
 const (
@@ -39,7 +38,6 @@ var explanations = map[State][2]string{
 	Shared:        {"the store has objects of labels that this database does not know", ownPrefix},
 	WrongPlace:    {"the store has none of this database's existing objects", "Correct WAYBILL_DOCUMENT_STORE. To use this store anyway, " + takeOver},
 	MarkerMissing: {"the marker " + MarkerKey + " has been deleted", "If no other database uses the store, " + takeOver},
-	APIOutdated:   {"an API that cannot read object storage has accepted recent orders", "Replace the APIs of schema 17."},
 }
 
 // Explain returns what the state means, and what an operator should do about it.
@@ -66,8 +64,5 @@ func (notOwner) Unwrap() error { return ErrNotOwner }
 
 func (e notOwner) Error() string {
 	meaning, remedy := e.state.Explain()
-	if e.state == APIOutdated {
-		return meaning + ". " + remedy
-	}
 	return ErrNotOwner.Error() + ": " + meaning + ". " + remedy
 }

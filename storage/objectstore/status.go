@@ -104,7 +104,7 @@ func (s *Stores) Status(ctx context.Context) (status Status, err error) {
 	status.Unlocated = deletions[0]
 	for _, r := range records {
 		store := StoreStatus{
-			Location: r.location, URL: r.url, Configured: r.location == s.location, State: r.forUploads(question), Deletions: deletions[r.id],
+			Location: r.location, URL: r.url, Configured: r.location == s.location, State: r.standing(question), Deletions: deletions[r.id],
 		}
 		var m marker
 		if m, store.Err = s.peek(ctx, r); store.Err == nil && store.State == Unchecked && m.Owner != "" && m.Owner != r.confirmed.Owner {

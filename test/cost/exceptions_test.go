@@ -22,10 +22,6 @@ var exceptions = []exception{
 	{request: `unused.*expired=`, sql: `sum\(l.cost_cents\)`, reason: "The total of all unused labels that have ever expired reads each of them."},
 	{request: `/webhooks\?.*state=due`, reason: "While the statistics say that all deliveries are due, it reads the endpoint's last 30 days."},
 	{sql: `FROM order_search WHERE .* LIMIT 10000`, reason: "A search reads the newest 10,000 orders first, which is more than the smaller history has."},
-	{
-		sql: `^INSERT INTO stale_marks .* ORDER BY voided_at DESC LIMIT`, tables: `ModifyTable|labels_voided_at|label_tracking_pkey`,
-		reason: "When a worker starts, it reads the newest 50,000 voids of the last 30 days, which is more than the larger history has.",
-	},
 	{sql: `^INSERT INTO label_tracking`, reason: "It writes a row for each label that the sweep has found."},
 	{
 		sql: `^UPDATE label_tracking AS lt SET histories`, tables: `ModifyTable|label_tracking_pkey`,

@@ -55,7 +55,7 @@ func TestRenderedCommandsBuyALabel(t *testing.T) {
 
 	migrate, env := load("migrate", "$.spec")
 	must(t, env, migrate.Command...)
-	key := must(t, env, "waybill", "api", "keys", "create", "--caller=shop", "--scopes=labels:write")
+	key := must(t, env, "waybill", "keys", "create", "--caller=shop", "--scopes=labels:write")
 	background(t, nil, "waybill", "carriersim", "--addr="+addrs[3], "--ledger="+dir+"/ledger")
 	for name, admin := range map[string]string{"api": addrs[1], "worker": addrs[2]} {
 		c, env := load(name, "$.spec")

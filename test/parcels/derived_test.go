@@ -1,7 +1,6 @@
 package parcels
 
 import (
-	"os"
 	"slices"
 	"testing"
 	"time"
@@ -15,6 +14,7 @@ import (
 	"waybill/outbox/manifest"
 	"waybill/outbox/query"
 	"waybill/test/testdb"
+	"waybill/test/testfile"
 )
 
 // No step writes to a derived table or marks a row itself. The steps therefore stand for the previous release as well.
@@ -58,13 +58,12 @@ func (w *warehouse) checkDerived() {
 	w.checkEndOfDay()
 }
 
-// upgrade leaves the derived tables as the migration that introduced them does.
+// upgrade leaves the derived tables as an upgrade from before them does.
 func (w *warehouse) upgrade() {
-	marks, err := os.ReadFile("../../migrations/" + testdb.Value[string](w.t, w.db, `SELECT name FROM schema_migrations WHERE name LIKE '%mark_history%'`))
-	require.NoError(w.t, err)
+	marks := testfile.Migration(w.t, testdb.Value[string](w.t, w.db, `SELECT name FROM schema_migrations WHERE name LIKE '%mark_history%'`))
 	testdb.Exec(w.t, w.db, `
-		TRUNCATE stale_marks, unprinted_labels, unmanifested_labels, unmanifested_classes, manifest_counts, order_views, unsuccessful_intents;`+string(marks))
-	require.NoError(w.t, records.RepairViews(w.db)(w.t.Context()))
+		TRUNCATE stale_marks, unprinted_labels, unmanifested_labels, unmanifested_classes, manifest_counts, order_views, unsuccessful_intents;`+marks)
+	testdb.Exec(w.t, w.db, testfile.Migration(w.t, "0105_mark_stopped_parcels.sql"))
 }
 
 func (w *warehouse) checkEndOfDay() {

@@ -10,6 +10,7 @@ import (
 	"waybill/order/records"
 	"waybill/outbox/query"
 	"waybill/test/testdb"
+	"waybill/test/testfile"
 )
 
 func (w *warehouse) buy(p *parcel, pieces int) *version {
@@ -65,8 +66,8 @@ func TestAStoppedParcelThatLeavesIsListedForSevenDays(t *testing.T) {
 		require.ElementsMatch(t, intentIDs(want), ids)
 	}
 	requireLeft(voided, kept, pulled, replaced)
-	testdb.Exec(t, w.db, `DELETE FROM order_views WHERE view = 'left'`) // Release 0.7.0 refreshes the views without this one.
-	require.NoError(t, records.RepairViews(w.db)(t.Context()))
+	testdb.Exec(t, w.db, `DELETE FROM order_views WHERE view = 'left'`) // Release 0.7.0 stored the views without this one.
+	testdb.Exec(t, w.db, testfile.Migration(t, "0105_mark_stopped_parcels.sql"))
 	requireLeft(voided, kept, pulled, replaced)
 	w.acknowledge(kept)
 	requireLeft(voided, pulled, replaced)

@@ -29,6 +29,12 @@ func Read(t testing.TB, path string) string {
 // Schema returns migrations/schema.sql, so that a test can compare a constant with its copy in SQL.
 func Schema(t testing.TB) string {
 	t.Helper()
+	return Migration(t, "schema.sql")
+}
+
+// Migration returns a file of the folder migrations, so that a test can apply a conversion to its own rows.
+func Migration(t testing.TB, name string) string {
+	t.Helper()
 	dir, err := os.Getwd()
 	require.NoError(t, err)
 	for ; dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
@@ -36,7 +42,7 @@ func Schema(t testing.TB) string {
 			break
 		}
 	}
-	return Read(t, filepath.Join(dir, "migrations", "schema.sql"))
+	return Read(t, filepath.Join(dir, "migrations", name))
 }
 
 // Temp writes a file in a new temporary directory, and returns the file's path.

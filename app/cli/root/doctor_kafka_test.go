@@ -33,9 +33,9 @@ func TestDoctorChecksKafka(t *testing.T) {
 	}
 	require.NotContains(t, run("doctor"), "kafka")
 
-	run("api", "keys", "create", "--caller=shop", "--scopes=labels:read")
+	run("keys", "create", "--caller=shop", "--scopes=labels:read")
 	for _, topic := range []string{"safe", "weak", "strict", "typo"} {
-		require.Contains(t, run("api", "webhooks", "create", "--caller=shop", "--kafka-topic", topic), "Endpoint ")
+		require.Contains(t, run("webhooks", "create", "--caller=shop", "--kafka-topic", topic), "Endpoint ")
 	}
 	require.Contains(t, run("doctor"), "FAIL  kafka: topic safe has an endpoint, but WAYBILL_KAFKA_BROKERS is not set")
 	env["WAYBILL_KAFKA_BROKERS"], env["WAYBILL_KAFKA_SASL"] = strings.Join(fake.Brokers, ","), "scram-sha-512"

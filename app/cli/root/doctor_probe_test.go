@@ -157,8 +157,8 @@ func TestDoctorFailsIfEventsCannotBePublished(t *testing.T) {
 	t.Parallel()
 	p, hub := newProbed(t), kafkarig.NewEventHubs(t)
 	p.env["WAYBILL_KAFKA_BROKERS"] = hub.Brokers[0]
-	p.run("api", "keys", "create", "--caller=shop", "--scopes=labels:read")
-	p.run("api", "webhooks", "create", "--caller=shop", "--kafka-topic", hub.Name)
+	p.run("keys", "create", "--caller=shop", "--scopes=labels:read")
+	p.run("webhooks", "create", "--caller=shop", "--kafka-topic", hub.Name)
 	require.Contains(t, p.run("doctor"), "ok    kafka topic label-events\nok    publishing to kafka topic label-events\n")
 
 	hub.Cluster.Fault(kfake.Fault{Keys: []kmsg.Key{kmsg.Produce}, Count: -1, Err: kerr.UnsupportedForMessageFormat})

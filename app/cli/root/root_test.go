@@ -5,7 +5,6 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 
@@ -41,21 +40,16 @@ func TestSubcommandsKeepTheirHelpAndStatus(t *testing.T) {
 	}
 }
 
-func TestOldFormsAreHiddenAliases(t *testing.T) {
+func TestEachCommandHasOneName(t *testing.T) {
 	t.Parallel()
-	for current, old := range map[string]string{
+	for current, nested := range map[string]string{
 		"migrate": "api migrate", "keys create": "api keys create", "accounts pause": "api accounts pause",
 		"webhooks list": "api webhooks list", "sessions end": "api sessions end", "recovery begin": "api recovery begin",
 		"intents settle": "api settle", "intents erase": "api erase", "carriers verify": "worker carriers verify",
 		"archive run": "worker archive run", "documents move": "worker documents move",
 	} {
-		flags := func(words string) []string {
-			return regexp.MustCompile(`(?m)^ +--[a-z-]+`).FindAllString(run(t, 0, strings.Fields("help "+words)...), -1)
-		}
-		require.NotEmpty(t, flags(current))
-		require.Equal(t, flags(old), flags(current), current)
-		words := strings.Fields(old)
-		require.NotContains(t, run(t, 0, "help", words[0]), "\n  "+words[1]+" ")
+		require.Contains(t, run(t, 0, strings.Fields("help "+current)...), "Usage: waybill "+current)
+		require.Contains(t, run(t, 2, strings.Fields(nested)...), "unexpected argument "+strings.Fields(nested)[1])
 	}
 	require.Equal(t, run(t, 0, "--version"), run(t, 0, "version"))
 	require.Equal(t, run(t, 0, "--help"), run(t, 0, "help"))
@@ -64,7 +58,7 @@ func TestOldFormsAreHiddenAliases(t *testing.T) {
 func TestCompletion(t *testing.T) {
 	t.Parallel()
 	for typed, want := range map[string]string{
-		"": "doctor", "api": "serve", "keys": "revoke", "keys create": "--caller", "api keys create": "--caller", "worker": "--lease",
+		"": "doctor", "api": "serve", "keys": "revoke", "keys create": "--caller", "worker": "--lease",
 		"api serve --log-level": "debug", "reconcile": "findings",
 	} {
 		require.Contains(t, strings.Fields(run(t, 0, strings.Fields("__complete "+typed)...)), want, typed)

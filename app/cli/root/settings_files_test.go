@@ -26,9 +26,9 @@ func TestEndlessSettingsFilesAreRefused(t *testing.T) {
 		reconcile + "?sslrootcert=%2Fdev%2Fzero":          2,
 		"reconcile nightly --config /dev/zero" + database: 2,
 		"reconcile nightly --config " + file("{out: out, rules: /dev/zero, sources: [{folder: in}]}") + database: 2,
-		"worker carriers check --carriers /dev/zero":                                                             1,
-		"worker carriers check --carriers " + account("secret_file: /dev/zero"):                                  1,
-		"worker carriers check --carriers " + account("ca_file: /dev/zero"):                                      1,
+		"carriers check --carriers /dev/zero":                            1,
+		"carriers check --carriers " + account("secret_file: /dev/zero"): 1,
+		"carriers check --carriers " + account("ca_file: /dev/zero"):     1,
 	} {
 		out := run(t, status, strings.Fields(args)...)
 		require.Contains(t, out, "/dev/zero: the file is larger than the limit", args)

@@ -26,7 +26,7 @@ const (
 	// busyPoll is the time between two polls while jobs are waiting, or while notifications do not arrive.
 	busyPoll = 50 * time.Millisecond
 
-	// idlePoll applies otherwise. It bounds the delay of a job that nobody announces, such as one from an earlier release.
+	// idlePoll applies otherwise. It bounds the delay of a job that nobody announces, such as one whose notification was lost.
 	idlePoll = 500 * time.Millisecond
 
 	// pollTimeout keeps a half-open connection from stalling the polls.

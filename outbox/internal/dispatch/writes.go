@@ -32,7 +32,7 @@ type (
 		Ticket
 		account string
 
-		// obsolete is true if the order has ended. Programs of earlier releases leave its ticket behind.
+		// obsolete is true if the order has ended. After many cancellations at once, a round may not have woken its ticket yet.
 		obsolete bool
 	}
 	permitRow struct {

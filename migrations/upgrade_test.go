@@ -1,0 +1,54 @@
+package migrations_test
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+	"testing/fstest"
+
+	"github.com/jackc/pgx/v5/pgxpool"
+	"github.com/stretchr/testify/require"
+
+	"waybill/migrations"
+	"waybill/test/testdb"
+)
+
+// atSchema returns a database to which only the first migrations have been applied.
+func atSchema(t *testing.T, schema int) (url string, pool *pgxpool.Pool) {
+	t.Helper()
+	names, err := filepath.Glob("[0-9]*.sql")
+	require.NoError(t, err)
+	released := fstest.MapFS{}
+	for _, name := range names[:schema] {
+		content, err := os.ReadFile(name)
+		require.NoError(t, err)
+		released[name] = &fstest.MapFile{Data: content}
+	}
+	url = testdb.Empty(t)
+	require.NoError(t, migrations.MigrateFiles(t.Context(), url, released))
+	return url, testdb.Pool(t, url)
+}
+
+func TestMigrateRefusesALeaseOnlyInAnOlderDatabase(t *testing.T) {
+	t.Parallel()
+	for name, tc := range map[string]struct {
+		schema  int
+		refused bool
+	}{"0.1": {17, true}, "0.7.0": {97, true}, "0.8.0": {103, false}} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			url, pool := atSchema(t, tc.schema)
+			testdb.Exec(t, pool, `
+				SET LOCAL session_replication_role = replica;
+				INSERT INTO idempotency_keys (caller_id, idem_key, request_hash, lease_token, locked_until)
+				VALUES ('shop', 'k', sha256(''), gen_random_uuid(), now() + interval '1 hour'), ('shop', 'waiting', sha256(''), NULL, NULL)`)
+			if tc.refused {
+				require.ErrorContains(t, migrations.Migrate(t.Context(), url), "Stop all of Waybill's programs")
+				require.Equal(t, tc.schema, count(t, pool, `SELECT max(version) FROM schema_migrations`))
+				testdb.Exec(t, pool, `UPDATE idempotency_keys SET locked_until = now() WHERE idem_key = 'k'`)
+			}
+			require.NoError(t, migrations.Migrate(t.Context(), url))
+			require.NoError(t, migrations.Check(t.Context(), pool))
+		})
+	}
+}
