@@ -30,7 +30,7 @@ func TestReference(t *testing.T) {
 	t.Parallel()
 	r := reference{settings: map[string]string{}, metrics: map[string]string{}, fallbackOf: map[string][]string{}}
 	// The services come first: their description of a shared setting is the most complete.
-	for _, root := range []string{"internal/service", "app/worker", "internal/operations", "internal", "document", "outbox", "reconcile", "webhook"} {
+	for _, root := range []string{"internal/service", "app/worker", "storage", "app", "order", "internal", "outbox", "reconcile", "webhook"} {
 		require.NoError(t, filepath.WalkDir(filepath.Join("..", root), r.read))
 	}
 	for name, settings := range r.fallbackOf {

@@ -16,7 +16,7 @@ import (
 )
 
 // oldest is the oldest Postgres that the service supports.
-const oldest = 14
+const oldest = 15
 
 var serverPackage = daemon.Package{
 	What: fmt.Sprintf("a PostgreSQL server of version %d or later", oldest),

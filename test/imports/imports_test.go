@@ -25,7 +25,7 @@ type goPackage struct {
 	DepOnly    bool
 }
 
-// TestImports: every package imports only what its rule allows. Test files are free: they may bring
+// TestImports: every package imports only what its layer and the rules allow. Test files are free: they may bring
 // together what production code keeps apart.
 func TestImports(t *testing.T) {
 	t.Parallel()
@@ -45,25 +45,28 @@ func TestImports(t *testing.T) {
 func TestJudge(t *testing.T) {
 	t.Parallel()
 	for name, tc := range map[string]struct {
-		p    goPackage
-		want string
+		from, imported, want string
 	}{
-		"ALeafUsesTheStandardLibraryOnly": {goPackage{ImportPath: "waybill/carrier", Imports: []string{"time", "go.uber.org/zap"}}, "go.uber.org/zap"},
-		"TheClientBringsItsBackOffOnly":   {goPackage{ImportPath: "waybill/client", Imports: []string{"github.com/cenkalti/backoff/v7", "github.com/google/uuid"}}, "uuid"},
-		"TheClientKnowsNoService":         {goPackage{ImportPath: "waybill/client", Imports: []string{"waybill/outbox/problem"}}, "problem"},
-		"SiblingsNeverMeet":               {goPackage{ImportPath: "waybill/app/caller", Imports: []string{"waybill/outbox"}}, "waybill/outbox"},
-		"AcceptingKnowsNoWorker":          {goPackage{ImportPath: "waybill/outbox/accept", Imports: []string{"waybill/outbox/purchase"}}, "purchase"},
-		"ArrowsPointDown":                 {goPackage{ImportPath: "waybill/carrier/sim", Imports: []string{"waybill/outbox"}}, "waybill/outbox"},
-		"AdaptersKnowNoDatabase":          {goPackage{ImportPath: "waybill/carrier/sim", Imports: []string{"github.com/jackc/pgx/v5"}}, "pgx"},
-		"TestHelpersAreForTests":          {goPackage{ImportPath: "waybill/outbox", Imports: []string{"github.com/stretchr/testify/require"}}, "testify"},
-		"OrdersKnowNoTransport":           {goPackage{ImportPath: "waybill/order", Imports: []string{"net/http"}}, "net/http"},
-		"ANewPackageNeedsARule":           {goPackage{ImportPath: "waybill/util", Imports: nil}, "no rule"},
-		"CarriersAreIndependent":          {goPackage{ImportPath: "waybill/carrier/new", Imports: []string{"waybill/carrier/internal/x", "waybill/carrier/usps"}}, "usps"},
-		"WhatIsAllowedPasses":             {goPackage{ImportPath: "waybill/app/httpapi", Imports: []string{"net/http", "waybill/outbox"}}, ""},
+		"ArrowsPointDown":                 {"outbox/accept", "waybill/order", "layer"},
+		"UtilitiesKnowNoLabels":           {"internal/loop", "waybill/carrier", "layer"},
+		"NoLayerImportsTheClient":         {"app/httpapi", "waybill/client", "layer"},
+		"AdaptersKnowNoSimulator":         {"carrier/ups", "waybill/simulator", "layer"},
+		"ANewFolderNeedsALayer":           {"util", "time", "no layer"},
+		"ALeafUsesTheStandardLibraryOnly": {"carrier", "go.uber.org/zap", "standard library"},
+		"TheClientBringsItsBackOffOnly":   {"client", "go.uber.org/zap", "contract only"},
+		"TheClientKnowsNoService":         {"client", "waybill/outbox/problem", "contract only"},
+		"TheSimulatorKnowsNoService":      {"simulator", "waybill/carrier", "shares no code"},
+		"AcceptingKnowsNoWorker":          {"outbox/accept", "waybill/outbox/purchase", "meet only"},
+		"AdaptersKnowNoDatabase":          {"carrier/sim", "github.com/jackc/pgx/v5", "no database"},
+		"TestHelpersAreForTests":          {"outbox", "github.com/stretchr/testify/require", "tests only"},
+		"OrdersKnowNoTransport":           {"order", "net/http", "all interfaces"},
+		"CarriersAreIndependent":          {"carrier/ups", "waybill/carrier/usps", "no other carrier"},
+		"ALowerLayerPasses":               {"app/httpapi", "waybill/outbox", ""},
+		"TheSameLayerPasses":              {"outbox", "waybill/outbox/purchase", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			complaints := judge(tc.p)
+			complaints := judge(goPackage{ImportPath: module + tc.from, Imports: []string{tc.imported}})
 			if tc.want == "" {
 				require.Empty(t, complaints)
 				return
@@ -103,32 +106,44 @@ func goList(t *testing.T, args ...string) []goPackage {
 // judge returns the violations among a package's imports.
 func judge(p goPackage) []string {
 	name := strings.TrimPrefix(p.ImportPath, module)
-	i := slices.IndexFunc(rules, func(r rule) bool { return matches(r.packages, name) })
-	if i < 0 {
-		return []string{p.ImportPath + " matches no rule in test/imports/rules_test.go"}
+	if layerOf(name) < 0 && !matches(outside, name) {
+		return []string{p.ImportPath + " is in no layer of test/imports/rules_test.go"}
 	}
 	var violations []string
 	for _, imported := range p.Imports {
-		switch {
-		case matches(testOnly, strings.TrimPrefix(imported, module)) && !matches(testOnly, name):
-			violations = append(violations, name+" must not import "+imported+": it is for tests only")
-		case !rules[i].allows(imported):
-			violations = append(violations, name+" must not import "+imported+": "+rules[i].why)
+		if why := objection(name, imported); why != "" {
+			violations = append(violations, name+" must not import "+imported+": "+why)
 		}
 	}
 	return violations
 }
 
-func (r rule) allows(imported string) bool {
-	name, ours := strings.CutPrefix(imported, module)
+// layerOf returns the position of a package's top-level folder among the layers, or -1.
+func layerOf(name string) int {
+	folder, _, _ := strings.Cut(name, "/")
+	return slices.Index(layers, folder)
+}
+
+// objection returns why a package must not have an import, or "".
+func objection(name, imported string) string {
+	target, ours := strings.CutPrefix(imported, module)
 	host, _, _ := strings.Cut(imported, "/")
-	if matches(r.deny, name) {
-		return false
+	standard := !ours && !strings.Contains(host, ".")
+	if !matches(testOnly, name) {
+		if matches(testOnly, target) {
+			return "it is for tests only"
+		}
+		if ours && layerOf(target) < layerOf(name) {
+			return "it is not in a lower layer"
+		}
 	}
-	if ours || r.stdlibOnly && strings.Contains(host, ".") {
-		return matches(r.allow, name)
+	for _, r := range rules {
+		denied := (matches(r.deny, target) || matches(r.deny, imported)) && !matches(r.except, target)
+		if matches(r.packages, name) && (denied || r.only != "" && !standard && !matches(r.only, target)) {
+			return r.why
+		}
 	}
-	return true
+	return ""
 }
 
 // matches reports whether name matches one of the space-separated patterns. As for the go command,

@@ -18,7 +18,8 @@ import (
 )
 
 // stores are the types that can write to the database without the rules of an operation's owner.
-var stores = regexp.MustCompile(`^\*?(waybill/(outbox\.Outbox|outbox/accountstate\.Store|reconcile/store\.(Store|DB)|` +
+var stores = regexp.MustCompile(`^\*?(waybill/(outbox\.Outbox|outbox/(accountstate|fetch)\.Store|outbox/tracking\.Report|` +
+	`outbox/(accept|purchase|revise|settle|maintenance)\.Service|reconcile/store\.(Store|DB)|` +
 	`reconcile/evaluate\.(Service|Session))|github.com/jackc/pgx/v5(\.Conn|\.Tx|/pgxpool\.Pool))$`)
 
 // wiring lists the files that open the database and build the owners, and the console's own store of sessions.
@@ -28,7 +29,7 @@ const wiring = "app/cli/api/open.go app/cli/api/serve.go app/cli/api/console.go 
 // TestInterfacesHaveNoStore checks types, because an interface imports a store's package for its records and errors.
 func TestInterfacesHaveNoStore(t *testing.T) {
 	t.Parallel()
-	packages := goList(t, "-export", "-deps", "-json=ImportPath,Export,GoFiles,DepOnly", "./app/...", "./app/cli/api", "./app/cli/reconcile")
+	packages := goList(t, "-export", "-deps", "-json=ImportPath,Export,GoFiles,DepOnly", "./app/apicore", "./app/apidocs", "./app/console/...", "./app/grpcapi", "./app/httpapi", "./app/cli/api", "./app/cli/reconcile")
 	fset := token.NewFileSet()
 	config := types.Config{Importer: importer.ForCompiler(fset, "gc", func(path string) (io.ReadCloser, error) {
 		return os.Open(packages[slices.IndexFunc(packages, func(p goPackage) bool { return p.ImportPath == path })].Export)

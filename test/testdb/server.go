@@ -96,12 +96,10 @@ func (s *testServer) copy(ctx context.Context, template, name string) error {
 }
 
 // strategyOf picks the faster way to copy a small database: as files where nothing is flushed
-// (half the time of the other), through the log where everything is. Postgres 14 has no choice.
+// (half the time of the other), through the log where everything is.
 func strategyOf(ctx context.Context, conn *pgx.Conn) (string, error) {
 	var asFiles bool
-	err := conn.QueryRow(ctx, `
-		SELECT current_setting('server_version_num')::integer >= 150000
-			AND current_setting('fsync') = 'off'`).Scan(&asFiles)
+	err := conn.QueryRow(ctx, `SELECT current_setting('fsync') = 'off'`).Scan(&asFiles)
 	if err != nil {
 		return "", fmt.Errorf("asking how to copy a database: %w", err)
 	}

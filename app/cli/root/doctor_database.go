@@ -28,8 +28,8 @@ type databaseCheck struct {
 
 var databaseChecks = []databaseCheck{
 	{
-		name: "server version", condition: `current_setting('server_version_num')::integer >= 140000`,
-		problem: "older than PostgreSQL 14", remedy: "Upgrade the server.",
+		name: "server version", warning: true, condition: `current_setting('server_version_num')::integer >= 150000`,
+		problem: "older than PostgreSQL 15, so Waybill and its libraries are not tested on it", remedy: "Upgrade the server.",
 	},
 	{
 		name: "encoding", condition: `current_setting('server_encoding') = 'UTF8'`,
