@@ -12,7 +12,7 @@ import (
 )
 
 // A test binary is built without linker flags, so its version comes from the file.
-func TestTheChartAndTheManualHaveTheReleaseNumber(t *testing.T) {
+func TestTheChartAndTheChangelogHaveTheReleaseNumber(t *testing.T) {
 	t.Parallel()
 	require.Regexp(t, `^\d+\.\d+\.\d+$`, command.Version)
 	require.Contains(t, testfile.Read(t, "../deploy/helm/waybill/Chart.yaml"), "\nversion: "+command.Version+"\nappVersion: "+command.Version+"\n")
@@ -21,5 +21,5 @@ func TestTheChartAndTheManualHaveTheReleaseNumber(t *testing.T) {
 	require.NoError(t, err)
 	require.NotEmpty(t, migrations)
 	schema := strings.TrimLeft(filepath.Base(migrations[len(migrations)-1])[:4], "0")
-	require.Contains(t, testfile.Read(t, "operators/upgrading.md"), "| "+command.Version+" | | "+schema+" |")
+	require.Contains(t, testfile.Read(t, "../CHANGELOG.md"), "\n## "+command.Version+"\n\nSchema "+schema+".")
 }
