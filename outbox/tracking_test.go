@@ -16,6 +16,7 @@ import (
 	"waybill/carrier"
 	"waybill/outbox/accept"
 	"waybill/outbox/jobs"
+	"waybill/outbox/maintenance"
 	"waybill/outbox/purchase"
 	"waybill/outbox/query"
 	"waybill/outbox/revise"
@@ -335,7 +336,7 @@ func TestHandoverGauges(t *testing.T) {
 	t.Parallel()
 	b := setupTracking(t, 1, nil)
 	registry := prometheus.NewRegistry()
-	b.box.cfg.Metrics = NewMetrics(registry)
+	b.box.Maintenance = maintenance.New(jobs.Requeuer{Txn: b.box.txn}, maintenance.NewMetrics(registry), time.Now)
 	require.NoError(t, b.box.Accounts.Register(t.Context(), "sim", 0))
 	c := &manifestCarrier{piecesCarrier: b.account.piecesCarrier}
 	m := &manifesting{testBundle: b.testBundle, account: c, manifests: b.box.Manifests(oneAccount{"sim", c})}

@@ -49,7 +49,8 @@ func TestConsoleAndReferenceExplainEveryTimelineReason(t *testing.T) {
 	require.Equal(t, reasons, documented(t, "Event", "reason"))
 	require.Subset(t, slices.Collect(maps.Keys(reasons)), slices.Concat(
 		declared(t, "outbox/machine/*.go", `\sReason = "(\w+)"`),
-		declared(t, "outbox/internal/*/*.go", `(?:machine\.Reason|Obstacle) = "(\w+)"`),
+		declared(t, "outbox/*/*.go", `machine\.Reason = "(\w+)"`),
+		declared(t, "outbox/void/*.go", `Obstacle = "(\w+)"`),
 		declared(t, "outbox/void/*.go", `\sreason\w+ += "(\w+)"`),
 		declared(t, "outbox/search/*.go", `\sreason :?= "(\w+)"`),
 		declared(t, "order/*.go", `"(unsuitable_\w+)"`),
