@@ -81,7 +81,7 @@ func Open(cfg Config) (*Carrier, error) {
 	cfg.Faults.Mode = cmp.Or(cfg.Faults.Mode, fault.Keyed)
 	cfg.Logger = cmp.Or(cfg.Logger, zap.NewNop())
 	if cfg.Now == nil {
-		return nil, errors.New("simserver: Config.Now is nil")
+		return nil, errors.New("simulator: Config.Now is nil")
 	}
 	if err := cfg.Faults.Validate(); err != nil {
 		return nil, err

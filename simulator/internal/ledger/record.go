@@ -86,7 +86,7 @@ func (r Record) Parcels() []Record {
 func DecodeRequest[T any](r Record) T {
 	var t T
 	if err := json.Unmarshal(r.Request, &t); err != nil {
-		panic(fmt.Sprintf("simserver: reading back a %T: %v", t, err))
+		panic(fmt.Sprintf("simulator: reading back a %T: %v", t, err))
 	}
 	return t
 }

@@ -81,7 +81,7 @@ func ReadValue(w http.ResponseWriter, r *http.Request) (jsontext.Value, error) {
 func Encode(v any) []byte {
 	b, err := json.Marshal(v)
 	if err != nil {
-		panic(fmt.Sprintf("simserver: encoding %T: %v", v, err))
+		panic(fmt.Sprintf("simulator: encoding %T: %v", v, err))
 	}
 	return b
 }
