@@ -56,5 +56,7 @@ func convertGIF(content []byte, format carrier.Format) []byte {
 	if pages == nil {
 		pages = []*image.Gray{label}
 	}
-	return pdf.Images(pages...)
+	const width = 4 * 72 // points
+	page := pages[0].Rect.Size()
+	return pdf.Images(pdf.Paper{Width: width, Height: float64(width*page.Y) / float64(page.X)}, pages...)
 }

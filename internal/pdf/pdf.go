@@ -11,19 +11,19 @@ import (
 	"waybill/internal/labelimage"
 )
 
-// labelWidth is 4 inches in points.
-const labelWidth = 288
+// Paper is the size of a page, in points.
+type Paper struct{ Width, Height float64 }
 
 // Drawing returns one page with the given size in points and content stream. The font /F1 is Courier Bold in Latin-1.
 func Drawing(size image.Point, content []byte) []byte {
 	return file(page{
-		width: float64(size.X), height: float64(size.Y), content: content, category: "/Font << /F1",
+		Paper: Paper{float64(size.X), float64(size.Y)}, content: content, category: "/Font << /F1",
 		resource: "<< /Type /Font /Subtype /Type1 /BaseFont /Courier-Bold /Encoding /WinAnsiEncoding >>",
 	})
 }
 
-// Images returns one page for each image. A page is 4 inches wide and has the proportions of its image.
-func Images(images ...*image.Gray) []byte {
+// Images returns one page for each image. The image fills its page.
+func Images(paper Paper, images ...*image.Gray) []byte {
 	var pages []page
 	for _, img := range images {
 		samples, bits := labelimage.Samples(img)
@@ -31,9 +31,8 @@ func Images(images ...*image.Gray) []byte {
 		w, _ := zlib.NewWriterLevel(&pixels, zlib.BestSpeed) // The level is valid, and writing to a buffer cannot fail.
 		_, _ = w.Write(samples)
 		_ = w.Close()
-		height := float64(labelWidth*img.Rect.Dy()) / float64(img.Rect.Dx())
 		pages = append(pages, page{
-			width: labelWidth, height: height, content: fmt.Appendf(nil, "%d 0 0 %g 0 0 cm /I1 Do", labelWidth, height), category: "/XObject << /I1",
+			Paper: paper, content: fmt.Appendf(nil, "%g 0 0 %g 0 0 cm /I1 Do", paper.Width, paper.Height), category: "/XObject << /I1",
 			resource: stream(fmt.Sprintf("/Subtype /Image /Width %d /Height %d /ColorSpace /DeviceGray /BitsPerComponent %d /Filter /FlateDecode ",
 				img.Rect.Dx(), img.Rect.Dy(), bits), pixels.Bytes()),
 		})
@@ -43,7 +42,8 @@ func Images(images ...*image.Gray) []byte {
 
 // page has one resource. Its category opens the resource's entry in the page's dictionary, up to the reference.
 type page struct {
-	width, height      float64
+	Paper
+
 	content            []byte
 	category, resource string
 }
@@ -59,7 +59,7 @@ func file(pages ...page) []byte {
 		no := len(objects) + 1
 		kids = append(kids, fmt.Sprintf("%d 0 R", no))
 		objects = append(objects, fmt.Sprintf("<< /Type /Page /Parent 2 0 R /MediaBox [0 0 %g %g] /Contents %d 0 R /Resources << %s %d 0 R >> >> >>",
-			p.width, p.height, no+1, p.category, no+2), stream("", p.content), p.resource)
+			p.Width, p.Height, no+1, p.category, no+2), stream("", p.content), p.resource)
 	}
 	objects[1] = fmt.Sprintf("<< /Type /Pages /Kids [%s] /Count %d >>", strings.Join(kids, " "), len(kids))
 	var out, table bytes.Buffer

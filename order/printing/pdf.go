@@ -93,7 +93,11 @@ func merge(ctx context.Context, w io.Writer, files [][]byte) (err error) {
 			return invalid("the documents have more than %d PDF objects; print fewer labels at once", maxObjects)
 		}
 	}
-	return writePDF(ctx, w, merged)
+	merged.Write.Writer = bufio.NewWriter(w)
+	if err := pdfcpu.WriteContext(ctx, merged); err != nil {
+		return err
+	}
+	return merged.Write.Flush()
 }
 
 // appendPDF adds a file's pages to merged, which is nil for the first file.
@@ -161,12 +165,4 @@ func checkComplete(ctx context.Context, doc *model.Context, catalog types.Dict) 
 		return model.ErrNoContent
 	}
 	return err
-}
-
-func writePDF(ctx context.Context, w io.Writer, doc *model.Context) error {
-	doc.Write.Writer = bufio.NewWriter(w)
-	if err := pdfcpu.WriteContext(ctx, doc); err != nil {
-		return err
-	}
-	return doc.Write.Flush()
 }

@@ -80,7 +80,7 @@ func TestPDFUsesOneBitForABlackAndWhiteImage(t *testing.T) {
 	for level, want := range map[uint8]string{0xff: "/BitsPerComponent 1", 0xfe: "/BitsPerComponent 8"} {
 		img := image.NewGray(image.Rect(0, 0, 82, 123))
 		img.SetGray(81, 122, color.Gray{Y: level})
-		content, err := imagePDF(t.Context(), picture(t, img).Content, false)
+		content, err := imagePDF(picture(t, img).Content, false)
 		require.NoError(t, err)
 		var merged bytes.Buffer
 		require.NoError(t, merge(t.Context(), &merged, [][]byte{content, content}))
@@ -146,7 +146,7 @@ func TestPDFWritesNoConfiguration(t *testing.T) {
 	home := t.TempDir()
 	t.Setenv("HOME", home)
 	t.Setenv("XDG_CONFIG_HOME", home)
-	converted, err := imagePDF(t.Context(), picture(t, image.NewGray(image.Rect(0, 0, 80, 120))).Content, false)
+	converted, err := imagePDF(picture(t, image.NewGray(image.Rect(0, 0, 80, 120))).Content, false)
 	require.NoError(t, err)
 	require.NoError(t, merge(t.Context(), io.Discard, [][]byte{converted, page(100, "").Content}))
 	entries, err := os.ReadDir(home)
@@ -172,11 +172,11 @@ func TestPDFLaysOutImagesAtTheirActualSize(t *testing.T) {
 		"letter form":          {blank(85, 110), true, []string{"612/0"}},
 		"A4 form":              {blank(210, 297), true, []string{"595/0"}},
 	} {
-		content, err := imagePDF(t.Context(), picture(t, tt.img).Content, tt.isForm)
+		content, err := imagePDF(picture(t, tt.img).Content, tt.isForm)
 		require.NoError(t, err, name)
 		require.Equal(t, tt.want, pages(t, content), name)
 	}
-	_, err := imagePDF(t.Context(), picture(t, blank(80, 80)).Content, true)
+	_, err := imagePDF(picture(t, blank(80, 80)).Content, true)
 	require.ErrorIs(t, err, errUnknownSize)
 }
 

@@ -135,7 +135,9 @@ func TestReportsEveryLabelThatIsLeftOut(t *testing.T) {
 
 	result := f.run(r)
 	require.Equal(t, want, reasons(result))
-	require.Subset(t, want, Reasons())
+	require.Subset(t, want, []Reason{
+		NotFound, Duplicate, Pending, NotPurchased, Discarded, Voided, Voiding, Replaced, NoDocument, Expired, Incompatible, Unreadable,
+	})
 	for i, p := range result.Problems {
 		require.Equal(t, i+1, p.Index)
 		require.Equal(t, r.IDs[i+1], p.ID)

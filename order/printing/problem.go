@@ -31,8 +31,3 @@ const (
 	Incompatible Reason = "incompatible"
 	Unreadable   Reason = "unreadable"
 )
-
-// Reasons lists every reason.
-func Reasons() []Reason {
-	return []Reason{NotFound, Duplicate, Pending, NotPurchased, Discarded, Voided, Voiding, Replaced, NoDocument, Expired, Incompatible, Unreadable}
-}
