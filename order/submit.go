@@ -17,11 +17,6 @@ import (
 // Submit validates and stores an order, or finds the earlier order with the same key.
 func (s *Service) Submit(ctx context.Context, r Request) (Result, error) {
 	submission, known, err := s.prepare(r, s.Carriers.For(r.CallerID), rules{})
-	if err == nil && s.mayRepeatOtherBytes(submission) {
-		if submission, err = s.prepareUndivided(ctx, r, submission); err != nil {
-			return Result{}, err
-		}
-	}
 	if known != nil && (err != nil || skipped(submission) > 0) {
 		submission, err = s.prepareLapsed(ctx, r, submission, err)
 	}

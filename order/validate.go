@@ -25,9 +25,6 @@ const (
 type rules struct {
 	// lapsed skips the rules that an order may have met when it was first sent.
 	lapsed bool
-
-	// cutCompany sets [carrier.Shipment.CutCompany].
-	cutCompany bool
 }
 
 // check records the problems of a decoded order that do not depend on a carrier.
@@ -47,7 +44,7 @@ func (r *labelRequest) check(found *strictjson.Errors, defaultShipFrom *carrier.
 // pointers of the fields that normalisation changed.
 func (r *labelRequest) normalize(found *strictjson.Errors, carriers *catalog.Catalog, at wireChoice, now time.Time, under rules) (carrier.Shipment, []string) {
 	given := r.shipment(carriers.DefaultShipFrom)
-	given.Service, given.MaxCostCents, given.LookupOnly, given.CutCompany = at.Service, r.MaxCostCents, under.lapsed, under.cutCompany
+	given.Service, given.MaxCostCents, given.LookupOnly = at.Service, r.MaxCostCents, under.lapsed
 	shipment, changed, problems := carriers.Normalize(at.Carrier, given, r.OrderID.String(), now)
 	r.addProblems(found, problems)
 	if r.ShipFrom == nil {

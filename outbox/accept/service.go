@@ -83,11 +83,6 @@ func (s *Service) MayBeLost(ctx context.Context, sub Submission) (bool, error) {
 	return sub.forRecovery().MayBeLost(ctx, s.cfg.Txn.DB)
 }
 
-// MayBeLostBefore is [Service.MayBeLost] for a loss that began before a schema's migration was applied.
-func (s *Service) MayBeLostBefore(ctx context.Context, sub Submission, schema int) (bool, error) {
-	return sub.forRecovery().MayBeLostBefore(ctx, s.cfg.Txn.DB, schema)
-}
-
 // QueueDepth returns the number of submissions that wait for a group commit.
 func (s *Service) QueueDepth() int { return s.batches.Depth() }
 

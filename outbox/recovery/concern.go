@@ -91,10 +91,7 @@ type Order struct {
 
 // MayBeLostSQL returns a condition that is true if a recovery would concern the order, were it accepted now. It also
 // returns the given arguments of the statement, followed by those of the condition.
-func (o Order) MayBeLostSQL(args ...any) (sql string, _ []any) { return o.mayBeLostSQL("true", args) }
-
-// mayBeLostSQL considers only the recoveries r that meet a condition.
-func (o Order) mayBeLostSQL(condition string, args []any) (sql string, _ []any) {
+func (o Order) MayBeLostSQL(args ...any) (sql string, _ []any) {
 	param := func(value any, sqlType string) string {
 		args = append(args, value)
 		return fmt.Sprintf("$%d::%s", len(args), sqlType)
@@ -107,24 +104,14 @@ func (o Order) mayBeLostSQL(condition string, args []any) (sql string, _ []any) 
 				` + param(columns.NullIfZero(p.OrderText), "text") + ` AS order_text, ` + param(p.Shop, "text") + ` AS shop,
 				` + param(p.ParcelNo, "integer") + ` AS parcel_no, ` + param(p.LabelVersion, "integer") + ` AS label_version
 		) AS i
-		WHERE ` + condition + ` AND ` + concerns(param(columns.NullIfZero(o.FirstSentAt), "timestamptz")) + `
+		WHERE ` + concerns(param(columns.NullIfZero(o.FirstSentAt), "timestamptz")) + `
 	)`
 	return sql, args
 }
 
 // MayBeLost evaluates [Order.MayBeLostSQL].
-func (o Order) MayBeLost(ctx context.Context, db *pgxpool.Pool) (bool, error) {
+func (o Order) MayBeLost(ctx context.Context, db *pgxpool.Pool) (lost bool, err error) {
 	condition, args := o.MayBeLostSQL()
-	return evaluate(ctx, db, condition, args)
-}
-
-// MayBeLostBefore is [Order.MayBeLost] for the recoveries whose loss began before a schema's migration was applied.
-func (o Order) MayBeLostBefore(ctx context.Context, db *pgxpool.Pool, schema int) (bool, error) {
-	condition, args := o.mayBeLostSQL(sinceSQL+` < (SELECT m.applied_at FROM schema_migrations AS m WHERE m.version = $1)`, []any{schema})
-	return evaluate(ctx, db, condition, args)
-}
-
-func evaluate(ctx context.Context, db *pgxpool.Pool, condition string, args []any) (lost bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
 	defer cancel()
 	err = db.QueryRow(ctx, `SELECT `+condition, args...).Scan(&lost)

@@ -51,8 +51,10 @@ paths:
         Send one purchase to the carrier. Once it is sent, finish it even if Waybill disconnects, because a later lookup or
         repeat can still deliver the label.
 
-        Every attempt for an order has the same body, with one exception. If no earlier attempt can have bought a label,
-        a `ship_date` that has passed moves to the account's next collection day. The key stays the same.
+        Every attempt for an order has the same body, with two exceptions. If no earlier attempt can have bought a label,
+        a `ship_date` that has passed moves to the account's next collection day. After a restore of Waybill's database, a
+        lost order is accepted again, so its default `ship_date` or the spelling of its addresses may differ. In both cases
+        the key stays the same, and must still buy at most one label.
 
         A connector of class `keyed` has further duties:
 
