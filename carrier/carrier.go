@@ -182,7 +182,8 @@ type Purchase struct {
 }
 
 // RequestFormat is a version of the adapters' request encoding. An intent keeps the format that was
-// current when it was accepted, so that a repeated call has the same bytes after an upgrade.
+// current when it was accepted, so that a repeated call has the same bytes after an upgrade. An adapter
+// that takes no key never repeats a call, so it ignores the format.
 type RequestFormat int16
 
 // The request formats.

@@ -66,9 +66,6 @@ type Limits struct {
 	// It may be empty for a shipment that declares no goods.
 	Goods []string
 
-	// Revision is the [Shipment.Revision] that the shipment's service, route, packaging or references need.
-	Revision int
-
 	Customs CustomsLimits
 
 	// LeadDays is the number of days from an order to its earliest default ship date.

@@ -47,9 +47,8 @@ type Shipment struct {
 	// PayOnUse is set on acceptance for a return label that is billed only when it is scanned.
 	PayOnUse bool `json:"pay_on_use,omitzero"`
 
-	// Revision is set on acceptance, and only if an older worker would send the shipment wrongly. Such a worker refuses
-	// the order, because it does not know the field or its value. Unlike a new [RequestFormat], a new revision leaves
-	// the orders that it does not change to workers of both releases.
+	// Revision is set to [CurrentRevision] on acceptance. An adapter that may repeat a call under its key reads it, so that
+	// a stored order keeps its bytes. A worker refuses an order whose revision it does not know.
 	Revision int `json:"revision,omitzero"`
 
 	// QuoteOnly marks a shipment that is priced but never bought. If the carrier has [Limits.QuotesByPostalCode], its
@@ -67,20 +66,12 @@ type Shipment struct {
 	CutCompany bool `json:"-"`
 }
 
-// The revisions of a shipment.
+// The revisions of a shipment that change a request. Stored orders also have the revisions 0, 1 and 3.
 const (
-	// Revision1 adds declared goods, return addresses, the low-cost services and UPS's second reference.
-	Revision1 = 1
-
-	// Revision2 adds the description of parcels in Mexico, UPS's codes for Spain's territories, and country names in
-	// ASCII on USPS's ZPL labels.
+	// Revision2 spells country names in ASCII on USPS's ZPL labels.
 	Revision2 = 2
 
-	// Revision3 adds FedEx's third street line.
-	Revision3 = 3
-
-	// Revision4 asks FedEx for a PDF on label stock. It leaves the recipient's ZIP+4 code to USPS, and waives USPS's check of
-	// the sender's address.
+	// Revision4 leaves the recipient's ZIP+4 code to USPS, and waives USPS's check of the sender's address.
 	Revision4 = 4
 
 	// CurrentRevision is the newest revision that the adapters can send.

@@ -35,12 +35,6 @@ func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
 	l.Features, l.LabelSizes, l.Address.Email = features, []string{"4x6", "letter"}, 50
 	l.QuotesByPostalCode = true
 	l.Goods = limits.EasyPost.Goods(a.company(), s)
-	if specialRates[s.Service] != "" {
-		l.Revision = carrier.Revision1
-	}
-	if limits.ParcelDescription(s) != "" {
-		l.Revision = carrier.Revision2
-	}
 	l.NeedsLabelSize = true // EasyPost's defaults are letter size for PDF, and 4 by 5 inches for ZPL.
 	for prefix, services := range commonServices {
 		if len(l.Services) == 0 && strings.HasPrefix(a.cfg.Carrier, prefix) {

@@ -32,18 +32,12 @@ func (a *Adapter) canSkipAddressCheck(s carrier.Shipment) bool {
 	return a.company() == "usps" && !s.Return
 }
 
-// addOptions adds nothing for a shipment without options, which keeps [carrier.RequestFormat1].
 func (w *orderedShipment) addOptions(s carrier.Shipment) {
 	maps.Copy(w.Options, object{
 		"print_custom_1": s.References[0], "print_custom_2": s.References[1], "label_size": labelSizes[s.LabelSize],
 		"delivery_confirmation": signatures[s.Signature], "saturday_delivery": s.SaturdayDelivery,
+		"special_rates_eligibility": specialRates[s.Service], "content_description": limits.ParcelDescription(s),
 	})
-	if s.Revision >= carrier.Revision1 {
-		w.Options["special_rates_eligibility"] = specialRates[s.Service]
-	}
-	if s.Revision >= carrier.Revision2 {
-		w.Options["content_description"] = limits.ParcelDescription(s)
-	}
 	if date := calendar.Upcoming(s); date != "" {
 		w.Options["label_date"] = date + "T12:00:00Z" // the same date in nearly every time zone
 	}
@@ -73,9 +67,7 @@ func (w *orderedShipment) addCustoms(s carrier.Shipment) {
 	if c.Contents == "return" {
 		c.Contents = "returned_goods"
 	}
-	if s.Revision >= carrier.Revision2 {
-		c.Explanation = cmp.Or(c.Explanation, limits.ParcelDescription(s))
-	}
+	c.Explanation = cmp.Or(c.Explanation, limits.ParcelDescription(s))
 	w.Customs = object{
 		"contents_type": c.Contents, "contents_explanation": c.Explanation, "customs_items": items,
 		"customs_certify": true, "customs_signer": cmp.Or(c.Signer, s.ShipFrom.Name), "restriction_type": "none",

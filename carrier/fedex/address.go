@@ -17,8 +17,8 @@ var addressLimits = carrier.AddressLimits{
 	StateIn: []string{"US", "CA", "PR", "MX", "IN", "AE"}, PostalCodeIn: limits.FedExPostalCodeIn, NeedsPhone: true, DigitsOnly: true,
 }
 
-func needsThirdLine(a *carrier.Address) bool {
-	return a != nil && utf8.RuneCountInString(a.Street2) > addressLimits.Street
+func needsThirdLine(a carrier.Address) bool {
+	return utf8.RuneCountInString(a.Street2) > addressLimits.Street
 }
 
 // stateCodes maps ISO 3166-2 codes, and FedEx's own, to the codes in FedEx's guide. Telangana and Ladakh

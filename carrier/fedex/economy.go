@@ -13,7 +13,7 @@ const groundEconomy = "SMART_POST"
 var economyFeatures = limits.Without(groundFeatures, carrier.FeatureSignature, carrier.FeatureInsurance)
 
 func limitEconomy(l *carrier.Limits) {
-	l.Features, l.Revision = economyFeatures, carrier.Revision1
+	l.Features = economyFeatures
 	l.MaxWeight, l.MaxGirthInches, l.MaxPieces = 70*carrier.Pound, 130, 0
 	l.Address.StreetLines, l.Address.SpareLines = 2, 0 // Its labels print only 30 characters of a line, so wrapping could hide text.
 	l.Network = ""                                     // The post may deliver it, also to a PO box.

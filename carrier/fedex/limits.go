@@ -77,16 +77,10 @@ func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
 		l.Features, l.MaxSide = groundFeatures, 108*carrier.Inch
 	}
 	if isOneRate(s) {
-		l.MaxWeight, l.Revision = limits.MaxOneRateWeight, carrier.Revision1
+		l.MaxWeight = limits.MaxOneRateWeight
 	}
 	if s.Service == groundEconomy {
 		limitEconomy(&l)
-	}
-	if needsThirdLine(&s.ShipFrom) || needsThirdLine(&s.ShipTo) || needsThirdLine(s.ReturnAddress) {
-		l.Revision = carrier.Revision3
-	}
-	if needsLabelStock(s) {
-		l.Revision = carrier.Revision4
 	}
 	return l
 }

@@ -18,7 +18,7 @@ var (
 	referenceTypes = [...]string{"P_O_NUMBER", "DEPARTMENT_NUMBER"}
 )
 
-// addOptions adds the options that all request formats since the second have in common.
+// addOptions adds the ship date, the payer, the label's paper and the special services.
 func (w *shipment) addOptions(s carrier.Shipment) {
 	w.Date = s.ShipDate // FedEx replaces a past date with today's
 	if from, to := geo.CourierCountry(s.ShipFrom), geo.CourierCountry(s.ShipTo); from == to || s.Customs != nil {
@@ -34,7 +34,7 @@ func (w *shipment) addOptions(s carrier.Shipment) {
 	if s.LabelSize == "letter" {
 		w.Label.Stock = "PAPER_85X11_TOP_HALF_LABEL"
 	}
-	if needsLabelStock(s) && s.Revision >= carrier.Revision4 {
+	if needsLabelStock(s) {
 		w.Label.Stock = "STOCK_4X6"
 	}
 	w.Services = specialServices(s)

@@ -154,19 +154,10 @@ func (a *Adapter) newShipment(p carrier.Purchase) shipment {
 	for _, parcel := range s.Parcels() {
 		w.Packages = append(w.Packages, newLineItem(parcel, p.Reference))
 	}
-	switch p.RequestFormat {
-	case carrier.RequestFormat1:
-	case carrier.RequestFormat2:
-		w.addOptions(s)
-		if s.Customs != nil {
-			w.addFormat2Customs(s)
-		}
-	default:
-		w.addOptions(s)
-		w.addRouteDetails(s)
-		if s.Customs != nil {
-			w.addCustoms(s, a.cfg.Account)
-		}
+	w.addOptions(s)
+	w.addRouteDetails(s)
+	if s.Customs != nil {
+		w.addCustoms(s, a.cfg.Account)
 	}
 	if s.ReturnAddress != nil {
 		w.Origin, w.Shipper = new(w.Shipper), newParty(*s.ReturnAddress)
@@ -197,7 +188,7 @@ func centimetres(nm int64) jsontext.Value { return units.Centimetre.Number(nm, 0
 func newParty(a carrier.Address) party {
 	a = carrierhttp.Trimmed(a)
 	lines := []string{a.Street1}
-	if needsThirdLine(&a) {
+	if needsThirdLine(a) {
 		lines = a.Streets(addressLimits.Street)
 	} else if a.Street2 != "" {
 		lines = append(lines, a.Street2) // an empty line is refused

@@ -25,18 +25,17 @@ func TestOrderBytes(t *testing.T) {
 	}
 	a := &Adapter{cfg: Config{Account: "740561073", PickupType: "USE_SCHEDULED_PICKUP"}}
 
-	p.RequestFormat = carrier.RequestFormat1
 	body, err := a.encodeOrder(p)
 
 	require.NoError(t, err)
 	require.Equal(t, `{"accountNumber":{"value":"740561073"},"labelResponseOptions":"LABEL","requestedShipment":{`+
 		`"shipper":{"contact":{"personName":"Dispatch","phoneNumber":"7755550100","companyName":"Northwind Depot"},`+
 		`"address":{"streetLines":["1 Dock Road"],"city":"Reno","stateOrProvinceCode":"NV","postalCode":"89501","countryCode":"US"}},`+
-		`"recipients":[{"contact":{"personName":"Zoë Müller","phoneNumber":"+12175550100"},`+
+		`"recipients":[{"contact":{"personName":"Zoë Müller","phoneNumber":"+12175550100","emailAddress":"z@example.org"},`+
 		`"address":{"streetLines":["12 Fable Street","Flat 3"],"city":"Springfield","stateOrProvinceCode":"IL",`+
 		`"postalCode":"62701","countryCode":"US","residential":true}}],`+
 		`"serviceType":"GROUND_HOME_DELIVERY","packagingType":"YOUR_PACKAGING","pickupType":"USE_SCHEDULED_PICKUP","totalWeight":3.2,`+
-		`"shippingChargesPayment":{"paymentType":"SENDER"},"labelSpecification":{"imageType":"PDF","labelStockType":"PAPER_4X6"},`+
+		`"shippingChargesPayment":{"paymentType":"SENDER"},"labelSpecification":{"imageType":"PDF","labelStockType":"STOCK_4X6"},`+
 		`"requestedPackageLineItems":[{"weight":{"units":"LB","value":3.2},`+
 		`"dimensions":{"length":12,"width":8,"height":5,"units":"IN"},`+
 		`"customerReferences":[{"customerReferenceType":"CUSTOMER_REFERENCE","value":"REF1"}]}]}}`, string(body))

@@ -52,9 +52,6 @@ func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
 	if s.ShipFrom.Country != s.ShipTo.Country {
 		l.Features = limits.Without(l.Features, carrier.FeatureReturn)
 	}
-	if s.Customs == nil && limits.ParcelDescription(s) != "" {
-		l.Revision = carrier.Revision2
-	}
 	if withoutPNG.MatchString(s.Service) {
 		l.Formats = []carrier.Format{carrier.PDF, carrier.ZPL}
 	}

@@ -1,6 +1,7 @@
 package shipengine
 
 import (
+	"cmp"
 	"maps"
 	"strconv"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"waybill/carrier"
 	"waybill/carrier/internal/calendar"
 	"waybill/carrier/internal/carrierhttp"
+	"waybill/carrier/internal/limits"
 	"waybill/carrier/internal/units"
 )
 
@@ -26,7 +28,6 @@ func newAmount(m carrier.Money) *amount {
 	return &amount{Currency: strings.ToLower(m.Currency), Amount: carrierhttp.Number(m)}
 }
 
-// addOptions adds nothing for a shipment without options, which keeps [carrier.RequestFormat1].
 func (w *orderedShipment) addOptions(s carrier.Shipment) {
 	w.IsReturn, w.Confirmation = s.Return, confirmations[s.Signature]
 	w.Advanced = object{"saturday_delivery": s.SaturdayDelivery, "contains_alcohol": s.Alcohol != "", "dangerous_goods": flagsDangerousGoods(s)}
@@ -41,7 +42,7 @@ func (w *orderedShipment) addOptions(s carrier.Shipment) {
 	}
 	if b := s.Billing; b != nil {
 		maps.Copy(w.Advanced, object{
-			"bill_to_party": b.Payer, "bill_to_account": b.Account, "bill_to_postal_code": b.PostalCode, "bill_to_country_code": b.Country,
+			"bill_to_party": b.Payer, "bill_to_account": b.Account, "bill_to_postal_code": cmp.Or(b.PostalCode, noPostalCode), "bill_to_country_code": b.Country,
 		})
 	}
 	if s.Customs != nil {
@@ -56,7 +57,7 @@ func flagsDangerousGoods(s carrier.Shipment) bool {
 }
 
 func (w *orderedShipment) addParcelOptions(parcel *orderedPackage, s carrier.Shipment) {
-	parcel.Code = s.Packaging
+	parcel.Code, parcel.Contents = strings.ToLower(s.Packaging), limits.ParcelDescription(s)
 	if references := s.PrintedReferences(); len(references) > 0 {
 		parcel.Messages = map[string]*string{"reference1": nil, "reference2": nil, "reference3": nil} // all are required
 		for i, reference := range references {
@@ -85,11 +86,11 @@ func (w *orderedShipment) addCustoms(s carrier.Shipment) {
 	}
 	w.Customs = object{
 		"contents": c.Contents, "contents_explanation": c.Explanation, "non_delivery": nonDelivery[c.Undeliverable],
-		"terms_of_trade_code": strings.ToLower(c.Incoterm()),
+		"terms_of_trade_code": strings.ToLower(c.Incoterm()), "invoice_additional_details": object{"invoice_number": c.InvoiceNo},
 		// There is no field for an export filing, so the exemption is printed on the invoice.
 		"declaration": c.ExportFiling.Statement("AES ", "NOEEI "),
 	}
-	w.Advanced["delivered_duty_paid"], w.Advanced["invoice_number"] = c.DutiesPaidBy == carrier.Sender, c.InvoiceNo
+	w.Advanced["delivered_duty_paid"] = c.DutiesPaidBy == carrier.Sender
 	for _, id := range c.TaxIDs {
 		w.TaxIDs = append(w.TaxIDs, object{
 			"taxable_entity_type": taxEntities[id.Party], "identifier_type": taxIDTypes[id.Type],

@@ -11,6 +11,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
+	"waybill/carrier/internal/limits"
 )
 
 // Codes of a shipment that is not to be bought.
@@ -100,8 +101,9 @@ func (a *Adapter) recover(ctx context.Context, p carrier.Purchase, refusal carri
 	}
 	rerouted := s
 	rerouted.CarrierID, rerouted.ServiceCode = a.cfg.CarrierID, p.Shipment.Service
-	// The comparison does not cover a declaration or a return address, so those are always sent again.
-	outdated := !a.matches(p, s) || !strings.HasPrefix(s.ShipDate.Value, p.Shipment.ShipDate) || p.Shipment.Revision >= carrier.Revision1
+	// The comparison does not cover declared goods, a return address or a parcel's description, so those are always sent again.
+	uncompared := p.Shipment.DeclaresGoods() || p.Shipment.ReturnAddress != nil || limits.ParcelDescription(p.Shipment) != ""
+	outdated := uncompared || !a.matches(p, s) || !strings.HasPrefix(s.ShipDate.Value, p.Shipment.ShipDate)
 	if s.ShipmentStatus == "pending" && outdated && a.matches(p, rerouted) {
 		return a.reroute(ctx, p, s.ShipmentID)
 	}

@@ -108,11 +108,10 @@ func TestEncodeOrder(t *testing.T) {
 	p := goodPurchase()
 	p.Shipment.Dimensions = &carrier.Dimensions{Length: 300, Width: 1, Height: 254}
 	p.Shipment.ShipTo.Street1 += " " // does not count, and is not sent
-	p.RequestFormat = carrier.RequestFormat1
 	body, err := adapter().encodeOrder(p)
 	require.NoError(t, err)
 	require.JSONEq(t, `{"shipments": [{"external_shipment_id": "REF1", "carrier_id": "se-5", "service_code": "usps_ground_advantage",
-		"ship_to": {"name": "Zoë Müller", "address_line1": "12 Fable St. (rear)", "postal_code": "62701"}, "ship_from": {},
+		"ship_to": {"name": "Zoë Müller", "address_line1": "12 Fable St. (rear)", "postal_code": "62701"}, "ship_from": {"postal_code": "00000"},
 		"packages": [{"weight": {"value": 51.2, "unit": "ounce"}, "dimensions": {"unit": "inch", "length": 11.9, "width": 0.1, "height": 10}}]}]}`, string(body))
 
 	p.Shipment.ShipTo.Name = "\xff"

@@ -1,6 +1,7 @@
 package shipengine
 
 import (
+	"cmp"
 	"encoding/json/jsontext"
 	"encoding/json/v2"
 	"fmt"
@@ -19,6 +20,9 @@ const (
 	ounce = "ounce"
 	inch  = "inch"
 )
+
+// noPostalCode fills a field that the specification requires even in countries without postal codes.
+const noPostalCode = "00000"
 
 // order is the body of POST /shipments.
 type order struct {
@@ -100,31 +104,25 @@ func (a *Adapter) newShipment(p carrier.Purchase) orderedShipment {
 		ExternalShipmentID: p.Reference,
 		CarrierID:          a.cfg.CarrierID,
 		ServiceCode:        s.Service,
-		ShipTo:             newAddress(s.ShipTo, p.RequestFormat),
-		ShipFrom:           newAddress(s.ShipFrom, p.RequestFormat),
+		ShipTo:             newAddress(s.ShipTo),
+		ShipFrom:           newAddress(s.ShipFrom),
 	}
 	for _, parcel := range newParcels(s) {
 		w.Packages = append(w.Packages, orderedPackage{parcels: parcel})
 	}
 	w.addOptions(s)
 	if s.ReturnAddress != nil {
-		w.ReturnTo = newAddress(*s.ReturnAddress, p.RequestFormat)
-		w.ReturnTo.complete(*s.ReturnAddress)
-	}
-	if !p.RequestFormat.AtMost(carrier.RequestFormat2) {
-		w.addFormat3(s)
+		w.ReturnTo = newAddress(*s.ReturnAddress)
 	}
 	return w
 }
 
-func newAddress(a carrier.Address, format carrier.RequestFormat) address {
+func newAddress(a carrier.Address) address {
 	a = carrierhttp.Trimmed(a)
 	w := address{
 		Name: a.Name, CompanyName: a.Company, Phone: a.Phone, AddressLine1: a.Street1, AddressLine2: a.Street2,
-		CityLocality: a.City, StateProvince: a.State, PostalCode: a.PostalCode, CountryCode: a.Country,
-	}
-	if a.State == "" && format != carrier.RequestFormat1 {
-		w.StateProvince = a.Country // the schema requires a value even where addresses have no state
+		Email: carrierhttp.Email(a, maxEmail), CityLocality: a.City, PostalCode: cmp.Or(a.PostalCode, noPostalCode), CountryCode: a.Country,
+		StateProvince: cmp.Or(a.State, a.Country), // the schema requires a value even where addresses have no state
 	}
 	if a.Residential != nil {
 		w.Residential = map[bool]string{true: "yes", false: "no"}[*a.Residential]

@@ -69,13 +69,7 @@ func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
 		QuotesByPostalCode: true,
 	}
 	if s.Service == groundSaverLight {
-		l.MaxWeight, l.Revision = maxLightWeight, carrier.Revision1
-	}
-	if len(s.PrintedReferences()) > 1 && r.referencesOnPackage() {
-		l.Revision = carrier.Revision1
-	}
-	if r != routeOf(s) || !s.Return && limits.ParcelDescription(s) != "" { // A return is described in every revision.
-		l.Revision = carrier.Revision2
+		l.MaxWeight = maxLightWeight
 	}
 	if isGroundSaver(s.Service) || slices.Contains(a.cfg.ExtraServices.Codes(), s.Service) && !slices.Contains(services, s.Service) {
 		l.Network = "" // The post may deliver it, also to a PO box.

@@ -72,7 +72,6 @@ func (a *Adapter) quote(ctx context.Context, s carrier.Shipment) ([]carrier.Rate
 // the goods, so they are not requested for an order without a declaration.
 func (a *Adapter) rateQuery(s carrier.Shipment) (option string, body object) {
 	s = withTerritories(s)
-	s.Revision = carrier.CurrentRevision // Only a purchase must keep its bytes.
 	r := a.newRequest(s, accountHolder(s))
 	for _, party := range []object{r.shipper, r.from, r.to} {
 		address := party["Address"].(object)
@@ -83,7 +82,7 @@ func (a *Adapter) rateQuery(s carrier.Shipment) (option string, body object) {
 		}
 	}
 	r.setOnParcels("PackagingType", packagingOf(s))
-	r.shipment["PaymentDetails"] = a.payers(s, routeOf(s).billsDuties())
+	r.shipment["PaymentDetails"] = a.payers(s)
 	if s.Return {
 		r.services["ReturnService"] = coded(printReturnLabel)
 	}

@@ -59,7 +59,7 @@ func (r request) setParcelService(field string, value any) {
 
 func (a *Adapter) newRequest(s carrier.Shipment, holder carrier.Address) request {
 	r := request{shipper: newParty(holder), from: newParty(s.ShipFrom), to: newParty(s.ShipTo), parcels: newParcels(s, holder)}
-	a.assemble(&r, s, routeOf(s).signatureOnPackage())
+	a.assemble(&r, s)
 	r.shipment["DocumentsOnlyIndicator"] = indicator(documentsOnly(s))
 	if s.DryIce != 0 {
 		r.setParcelService("DryIce", object{"RegulationSet": "CFR", "DryIceWeight": object{
@@ -74,7 +74,7 @@ func documentsOnly(s carrier.Shipment) bool {
 }
 
 // assemble builds the shipment from the request's parties and parcel, and adds the options.
-func (a *Adapter) assemble(r *request, s carrier.Shipment, signatureOnPackage bool) {
+func (a *Adapter) assemble(r *request, s carrier.Shipment) {
 	r.shipper["ShipperNumber"] = a.cfg.Account
 	r.to["Address"].(object)["ResidentialAddressIndicator"] = indicator(s.ShipTo.IsResidential())
 	r.services = object{"SaturdayDeliveryIndicator": indicator(s.SaturdayDelivery)}
@@ -85,7 +85,7 @@ func (a *Adapter) assemble(r *request, s carrier.Shipment, signatureOnPackage bo
 		}
 		// The same signature has a different code at each level.
 		level, codes := r.services, map[string]string{carrier.SignatureStandard: "1", carrier.SignatureAdult: "2"}
-		if signatureOnPackage {
+		if routeOf(s).signatureOnPackage() {
 			level, codes = parcelServices, map[string]string{carrier.SignatureStandard: "2", carrier.SignatureAdult: "3"}
 		}
 		level["DeliveryConfirmation"] = object{"DCISType": codes[s.Signature]}
@@ -115,7 +115,7 @@ func newParcel(s carrier.Shipment, shipper carrier.Address) object {
 	if isMetric(shipper) {
 		weight, length, weightCode, lengthCode = units.Kilogram, units.Centimetre, "KGS", "CM"
 	}
-	if s.Service == groundSaverLight && s.Revision >= carrier.Revision1 {
+	if s.Service == groundSaverLight {
 		weight, weightCode = units.Ounce, "OZS"
 	}
 	m := s.Measures()
@@ -139,14 +139,7 @@ func packagingOf(s carrier.Shipment) object { return coded(cmp.Or(s.Packaging, "
 const printReturnLabel = "9"
 
 func (a *Adapter) encodeOrder(p carrier.Purchase) ([]byte, error) {
-	if p.RequestFormat == 0 { // The purchase is not a stored order, so it has no earlier bytes to keep.
-		p.Shipment.Revision = carrier.CurrentRevision
-	}
-	encode := a.newOrder
-	if p.RequestFormat.AtMost(carrier.RequestFormat2) {
-		encode = a.format2Order
-	}
-	shipment, label := encode(p)
+	shipment, label := a.newOrder(p)
 	return json.Marshal(object{"ShipmentRequest": object{
 		"Request":            object{"RequestOption": "nonvalidate", "TransactionReference": object{"CustomerContext": p.Reference}},
 		"Shipment":           shipment,
@@ -155,9 +148,7 @@ func (a *Adapter) encodeOrder(p carrier.Purchase) ([]byte, error) {
 }
 
 func (a *Adapter) newOrder(p carrier.Purchase) (shipment, label object) {
-	if p.Shipment.Revision >= carrier.Revision2 {
-		p.Shipment = withTerritories(p.Shipment)
-	}
+	p.Shipment = withTerritories(p.Shipment)
 	s := p.Shipment
 	holder := *cmp.Or(s.ReturnAddress, new(accountHolder(s))) // UPS prints the shipper, and returns parcels there.
 	r := a.newRequest(s, holder)
@@ -170,8 +161,8 @@ func (a *Adapter) newOrder(p carrier.Purchase) (shipment, label object) {
 	if country := r.shipper["Address"].(object)["CountryCode"]; country != "US" && country != "PR" && country != "CA" {
 		delete(r.shipper["Phone"].(object), "Extension") // refused with error 120117
 	}
-	r.addOrder(p, routeOf(s).referencesOnPackage())
-	r.shipment["PaymentInformation"] = a.payers(s, routeOf(s).billsDuties())
+	r.addOrder(p)
+	r.shipment["PaymentInformation"] = a.payers(s)
 	if s.Customs != nil {
 		r.addCustoms(p)
 	}
@@ -179,15 +170,15 @@ func (a *Adapter) newOrder(p carrier.Purchase) (shipment, label object) {
 }
 
 // addOrder adds the packaging, the ship date, the references, the descriptions and the return service.
-func (r request) addOrder(p carrier.Purchase, referencesOnPackage bool) {
-	s := p.Shipment
+func (r request) addOrder(p carrier.Purchase) {
+	s, referencesOnPackage := p.Shipment, routeOf(p.Shipment).referencesOnPackage()
 	r.setOnParcels("Packaging", packagingOf(s))
 	r.shipment["ShipmentDate"] = compact(calendar.Upcoming(s))
 
 	// UPS takes five references on a package, and two on a shipment. The first is needed for searches and to match invoices.
 	references := []object{{"Value": p.Reference}}
 	for i, printed := range s.PrintedReferences() {
-		if i == 0 || referencesOnPackage && s.Revision >= carrier.Revision1 {
+		if i == 0 || referencesOnPackage {
 			references = append(references, object{"Value": printed})
 		}
 	}
@@ -199,13 +190,13 @@ func (r request) addOrder(p carrier.Purchase, referencesOnPackage bool) {
 	if s.Return {
 		r.shipment["ReturnService"] = coded(printReturnLabel)
 		r.setOnParcels("Description", "Returned goods")
-	} else if s.Revision >= carrier.Revision2 {
+	} else {
 		r.setOnParcels("Description", limits.ParcelDescription(s))
 	}
 }
 
 // payers says who pays for transport (type 01) and for duties (type 02, by default the recipient).
-func (a *Adapter) payers(s carrier.Shipment, billsDuties bool) object {
+func (a *Adapter) payers(s carrier.Shipment) object {
 	own := object{"AccountNumber": a.cfg.Account}
 	transport := object{"Type": "01"}
 	switch b := s.Billing; {
@@ -217,7 +208,7 @@ func (a *Adapter) payers(s carrier.Shipment, billsDuties bool) object {
 		transport["BillThirdParty"] = object{"AccountNumber": b.Account, "Address": object{"PostalCode": compact(b.PostalCode), "CountryCode": b.Country}}
 	}
 	charges := []object{transport}
-	if billsDuties && s.Customs != nil && s.Customs.DutiesPaidBy == carrier.Sender {
+	if s.Customs != nil && s.Customs.DutiesPaidBy == carrier.Sender && routeOf(s).billsDuties() {
 		charges = append(charges, object{"Type": "02", "BillShipper": own})
 	}
 	return object{"ShipmentCharge": charges}

@@ -68,7 +68,6 @@ var general = carrier.Limits{
 	Customs:    carrier.CustomsLimits{Items: 30, TaxIDs: 1, Description: 30, InvoiceNo: 15, Currency: "USD"},
 
 	QuotesByPostalCode: true,
-	Revision:           carrier.Revision4,
 }
 
 var features = []carrier.Feature{

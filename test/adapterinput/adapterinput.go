@@ -2,15 +2,12 @@
 package adapterinput
 
 import (
-	"bytes"
-	"encoding/json/v2"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
-	"waybill/test/testfile"
 )
 
 // Open creates an adapter from a configuration that must be valid, and closes the adapter when the test ends.
@@ -61,18 +58,4 @@ func RunBadConfigs[C, A any](t *testing.T, newAdapter func(C) (A, error), valid 
 			require.NotContains(t, err.Error(), "hunter2")
 		})
 	}
-}
-
-// RequireFormat2 encodes the shipments in testdata/format2.jsonl, and compares them with testdata/format2.golden.
-func RequireFormat2(t *testing.T, encode func(carrier.Purchase) ([]byte, error)) {
-	t.Helper()
-	var got []byte
-	for line := range bytes.Lines([]byte(testfile.Read(t, "testdata/format2.jsonl"))) {
-		p := carrier.Purchase{Reference: "REF1", RequestFormat: carrier.RequestFormat2}
-		require.NoError(t, json.Unmarshal(line, &p.Shipment, json.RejectUnknownMembers(true)))
-		body, err := encode(p)
-		require.NoError(t, err)
-		got = append(append(got, body...), '\n')
-	}
-	require.Equal(t, testfile.Read(t, "testdata/format2.golden"), string(got))
 }

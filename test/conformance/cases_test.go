@@ -18,7 +18,7 @@ var withHub = []string{"012345670, COMMON, class: blind, options: {", "012345670
 
 type edit = func(*carrier.Shipment)
 
-// orderCase is an order that needs [carrier.Revision1].
+// orderCase is an order and the request or the refusal that it leads to.
 type orderCase struct {
 	// account is a kind. EasyPost's carrier may follow after a space.
 	account, service string
@@ -55,9 +55,6 @@ func (o orderCase) normalized(set *accounts.Set) (carrier.Shipment, string) {
 	return s, pointers(problems)
 }
 
-// leastRevision returns the revision of an account's ordinary order in ZPL.
-func leastRevision(kind string) int { return map[string]int{"usps": carrier.Revision4}[kind] }
-
 // runCases quotes and buys each order, and passes its label to check.
 func runCases(t *testing.T, cases []orderCase, check func(*testing.T, carrier.Rater, carrier.Shipment, carrier.Label)) {
 	t.Helper()
@@ -73,7 +70,6 @@ func runCases(t *testing.T, cases []orderCase, check func(*testing.T, carrier.Ra
 				return
 			}
 			require.Empty(t, problems)
-			require.Equal(t, max(carrier.Revision1, leastRevision(o.kind())), s.Revision)
 			rates, err := c.Rates(t.Context(), s)
 			require.NoError(t, err)
 			require.Len(t, rates, 1)

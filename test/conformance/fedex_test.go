@@ -2,7 +2,6 @@ package conformance
 
 import (
 	"cmp"
-	"crypto/rand"
 	"net/http"
 	"os"
 	"strings"
@@ -259,9 +258,10 @@ func TestFedExOrdersMatchTheSchemas(t *testing.T) {
 
 func TestFedExSimulatorRefusesMixedUnits(t *testing.T) {
 	t.Parallel()
-	p := carrier.Purchase{Reference: rand.Text(), Shipment: plain("fedex"), RequestFormat: carrier.RequestFormat2}
-	toFrance(&p.Shipment, "fedex")
-	r := accounts.Start(t).Adapter("fedex").Buy(t.Context(), p)
+	set, s := accounts.Start(t), plain("fedex")
+	toFrance(&s, "fedex")
+	rewriteRequests(set, func(body string) string { return strings.Replace(body, `"KG"`, `"LB"`, 1) })
+	r := set.Buy(t.Context(), "fedex", s)
 	require.Equal(t, carrier.Rejected, r.Outcome)
 	require.Contains(t, r.Message, "the same as the package's")
 }

@@ -195,10 +195,8 @@ func TestFedExUsesItsThirdLineOnlyIfNeeded(t *testing.T) {
 			lines[2]++
 			require.Empty(t, problems)
 			require.Equal(t, []string{want.ShipTo.Street1, want.ShipTo.Street2}, []string{stored.ShipTo.Street1, stored.ShipTo.Street2})
-			require.Zero(t, stored.Revision)
 		case len(problems) == 0:
 			lines[3]++
-			require.Equal(t, carrier.Revision3, stored.Revision)
 			require.Equal(t, strings.Fields(s.ShipTo.Street1+s.ShipTo.Street2), strings.Fields(stored.ShipTo.Street1+" "+stored.ShipTo.Street2))
 		}
 	}

@@ -96,7 +96,7 @@ func TestRestrictedServicesAreQuotedOnlyByName(t *testing.T) {
 	}
 }
 
-func TestEarlierUPSOrdersKeepTheirEncoding(t *testing.T) {
+func TestEarlierUPSOrdersGetTheCurrentEncoding(t *testing.T) {
 	t.Parallel()
 	set := accounts.Start(t)
 	s, _ := ordering("ups", "03", "", func(s *carrier.Shipment) { s.References = [2]string{"PO-4471", "INV-9920"} }).normalized(set)
@@ -107,14 +107,14 @@ func TestEarlierUPSOrdersKeepTheirEncoding(t *testing.T) {
 	require.Contains(t, set.Sent(), `{"Value":"PO-4471"},{"Value":"INV-9920"}]`)
 	s.Revision, s.Service = 0, "92"
 	buy()
-	require.Regexp(t, `"LBS".*"PO-4471"}]`, set.Sent())
+	require.Regexp(t, `"OZS".*"INV-9920"}]`, set.Sent())
 }
 
-func TestOrdinaryOrdersHaveARevisionOnlyAtUSPS(t *testing.T) {
+func TestNewOrdersHaveTheCurrentRevision(t *testing.T) {
 	t.Parallel()
 	eachKind(t, func(t *testing.T, set *accounts.Set, kind string) {
 		s, _, _ := set.Normalize(kind, plain(kind), "c3e97b11-2842-44f1-84d1-afaa6b3f0a7c", time.Now())
-		require.Equal(t, leastRevision(kind), s.Revision)
+		require.Equal(t, carrier.CurrentRevision, s.Revision)
 	})
 }
 

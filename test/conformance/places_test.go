@@ -2,6 +2,7 @@ package conformance
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 	"testing"
 	"time"
@@ -48,7 +49,7 @@ func accented(s *carrier.Shipment) {
 	}
 }
 
-// revisedPlaces are the orders that need [carrier.Revision2].
+// revisedPlaces are the orders whose countries need a description or another spelling.
 var revisedPlaces = []orderCase{
 	// UPS needs a description of each package for Mexico (error 121984; karrioapi/karrio#622 and #626). ShipEngine's
 	// specification has the same rule. EasyPost asks for contents_explanation ("All You Need to Know About the New Carta Porte
@@ -69,7 +70,7 @@ var revisedPlaces = []orderCase{
 	ordering("usps", "PRIORITY_MAIL_INTERNATIONAL", `"country":"Curacao"`, travels(reno, "CW"), withCustoms),
 }
 
-// otherPlaces are the orders that are refused, or that a worker without [carrier.Revision2] sends correctly.
+// otherPlaces are the orders that are refused, or that need neither.
 var otherPlaces = []orderCase{
 	ordering("ups", "65", `"Description":"Returned goods"`, travels(puebla, puebla), asReturn),
 	ordering("ups", "65", `"CountryCode":"ES","PostalCode":"3501"`, travels(reno, "ES||3501"), withCustoms),
@@ -131,7 +132,6 @@ func TestPlaces(t *testing.T) {
 					return
 				}
 				require.Empty(t, problems)
-				require.Equal(t, revised || o.kind() == "usps", s.Revision >= carrier.Revision2)
 				require.True(t, isQuotedUnnamed(t, set.Adapter(o.kind()), s))
 				set.Exchanges()
 				bought(t, set.Buy(t.Context(), o.kind(), s))
@@ -141,21 +141,36 @@ func TestPlaces(t *testing.T) {
 	}
 }
 
-func TestStoredOrdersKeepTheirPlaces(t *testing.T) {
+func TestStoredOrdersKeepTheirPlacesOnlyAtUSPS(t *testing.T) {
 	t.Parallel()
 	for _, o := range revisedPlaces {
 		set := o.start(t)
 		s, _ := o.normalized(set)
-		s.Revision = carrier.Revision1
-		var result carrier.Result
-		if o.kind() == "ups" { // Its adapter ignores the revision of a purchase that has no format.
-			result = set.Adapter("ups").Buy(t.Context(), carrier.Purchase{Reference: "OLD", Shipment: s, RequestFormat: carrier.CurrentRequestFormat})
-			require.Contains(t, []string{"121984", "128400"}, result.Code)
-		} else {
-			result = set.Buy(t.Context(), o.kind(), s)
-		}
-		require.NotContains(t, set.Sent(), o.sent)
+		s.Revision = carrier.Revision2 - 1
+		bought(t, set.Buy(t.Context(), o.kind(), s))
+		require.Equal(t, o.kind() != "usps", strings.Contains(set.Sent(), o.sent), o.sent)
+	}
+}
+
+// The simulator must enforce the rules of revisedPlaces, or TestPlaces would prove nothing.
+func TestSimulatorRefusesUnrevisedPlaces(t *testing.T) {
+	t.Parallel()
+	descriptions := regexp.MustCompile(`("(?:Description|content_description|contents_explanation)":)"(?:Merchandise|Cotton jumper|Knitted[^"]*)"`)
+	territories := strings.NewReplacer(`"XC"`, `"ES"`, `"XL"`, `"ES"`, `"IC"`, `"ES"`)
+	for _, o := range revisedPlaces {
+		set := o.start(t)
+		s, _ := o.normalized(set)
+		rewriteRequests(set, func(body string) string {
+			if strings.Contains(o.sent, "CountryCode") {
+				return territories.Replace(body)
+			}
+			return descriptions.ReplaceAllString(body, `$1""`)
+		})
+		result := set.Buy(t.Context(), o.kind(), s)
 		require.Equal(t, o.kind() == "usps", result.Outcome == carrier.Bought, o.sent)
+		if o.kind() == "ups" {
+			require.Contains(t, []string{"121984", "128400"}, result.Code)
+		}
 	}
 }
 

@@ -24,15 +24,16 @@ func returnsToNewHouse(s *carrier.Shipment) {
 	s.ReturnAddress.Street1 = "1 Undeliverable Street"
 }
 
-// revision4 lists orders, each with a path of its request, and that path's values before and since [carrier.Revision4].
+// revision4 lists orders, each with a path of its request, and that path's values if the order was stored before and since
+// [carrier.Revision4].
 var revision4 = []struct {
 	orderCase
 
 	path, before, since string
 }{
-	{ordering("fedex", "FEDEX_GROUND", "", printedAsPDF), fedExStock, "PAPER_4X6", "STOCK_4X6"},
-	{ordering("fedex", "FEDEX_GROUND", "", printedAsPDF, twoBoxes), fedExStock, "PAPER_4X6", "STOCK_4X6"},
-	{ordering("fedex", "INTERNATIONAL_ECONOMY", "", printedAsPDF, exported), fedExStock, "PAPER_4X6", "STOCK_4X6"},
+	{ordering("fedex", "FEDEX_GROUND", "", printedAsPDF), fedExStock, "STOCK_4X6", "STOCK_4X6"},
+	{ordering("fedex", "FEDEX_GROUND", "", printedAsPDF, twoBoxes), fedExStock, "STOCK_4X6", "STOCK_4X6"},
+	{ordering("fedex", "INTERNATIONAL_ECONOMY", "", printedAsPDF, exported), fedExStock, "STOCK_4X6", "STOCK_4X6"},
 	{ordering("fedex", "FEDEX_GROUND", "", asPNG), fedExStock, "PAPER_4X6", "PAPER_4X6"},
 	{ordering("fedex", "FEDEX_GROUND", ""), fedExStock, "STOCK_4X6", "STOCK_4X6"},
 	{ordering("fedex", "FEDEX_GROUND", "", onLetter), fedExStock, "PAPER_85X11_TOP_HALF_LABEL", "PAPER_85X11_TOP_HALF_LABEL"},
@@ -51,7 +52,7 @@ var revision4 = []struct {
 
 const fedExStock = "requestedShipment.labelSpecification.labelStockType"
 
-func TestOnlyNewOrdersGetRevision4(t *testing.T) {
+func TestStoredOrdersKeepTheirRevisionOnlyAtUSPS(t *testing.T) {
 	t.Parallel()
 	for i, o := range revision4 {
 		t.Run(fmt.Sprint(i, " ", o.account), func(t *testing.T) {
@@ -61,9 +62,8 @@ func TestOnlyNewOrdersGetRevision4(t *testing.T) {
 			require.Empty(t, problems)
 			bought(t, set.Buy(t.Context(), o.kind(), s))
 			require.Equal(t, o.since, gjson.GetBytes(lastRequest(set), o.path).String())
-			require.Equal(t, o.kind() == "usps" || o.before != o.since, s.Revision == carrier.Revision4)
 
-			s.Revision = min(s.Revision, carrier.Revision3)
+			s.Revision = carrier.Revision4 - 1
 			set.Buy(t.Context(), o.kind(), s)
 			require.Equal(t, o.before, gjson.GetBytes(lastRequest(set), o.path).String())
 		})

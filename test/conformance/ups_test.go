@@ -34,9 +34,6 @@ type upsCase struct {
 
 	// purchase and quote map paths below Shipment to their values. "" means that a field is absent.
 	purchase, quote map[string]string
-
-	// oldRefused is true if UPS refuses the order in request format 2.
-	oldRefused bool
 }
 
 func upsFiled(s *carrier.Shipment) {
@@ -53,7 +50,7 @@ func upsDomestic(s *carrier.Shipment) { *s = plain("ups") }
 
 var upsCases = map[string]upsCase{
 	"IntoTheEU": {
-		change: func(*carrier.Shipment) {}, oldRefused: true,
+		change: func(*carrier.Shipment) {},
 		purchase: map[string]string{
 			"ShipTo.EMailAddress": "z@example.org", upsForms + "Contacts.SoldTo.EMailAddress": "z@example.org", "ShipmentServiceOptions.EUDeMinimisIndicator": "Y",
 			upsForms + "Product.0.CommodityFieldSpecialConditionCode": "01", upsForms + "EEIFilingOption": "", upsForms + "Comments": "NO EEI 30.37(a)",
@@ -63,23 +60,23 @@ var upsCases = map[string]upsCase{
 		change: func(s *carrier.Shipment) {
 			s.Customs.Contents, s.Customs.Buyer, s.Customs.Items[0].Quantity = "gift", "", 9
 		},
-		purchase: map[string]string{"ShipmentServiceOptions.EUDeMinimisIndicator": "N", "ConsigneeType": "NA"}, oldRefused: true,
+		purchase: map[string]string{"ShipmentServiceOptions.EUDeMinimisIndicator": "N", "ConsigneeType": "NA"},
 	},
 	"MalformedEmail": {
 		change:   func(s *carrier.Shipment) { upsDomestic(s); s.ShipTo.Email = "none" },
 		purchase: map[string]string{"ShipTo.EMailAddress": ""},
 	},
 	"ReturnFromAbroad": {
-		change: upsReturnFromLondon, oldRefused: true,
+		change:   upsReturnFromLondon,
 		purchase: map[string]string{"Package.0.PackageWeight.UnitOfMeasurement.Code": "LBS", upsForms + "FormType": `["05"]`, upsForms + "Contacts": ""},
 		quote:    map[string]string{"Package.0.Dimensions.UnitOfMeasurement.Code": "IN"},
 	},
 	"ReturnToAbroad": {
 		change:   func(s *carrier.Shipment) { s.Return, s.ShipTo = true, upsLondon },
-		purchase: map[string]string{"Package.0.PackageWeight.UnitOfMeasurement.Code": "KGS", "Shipper.Phone.Extension": ""}, oldRefused: true,
+		purchase: map[string]string{"Package.0.PackageWeight.UnitOfMeasurement.Code": "KGS", "Shipper.Phone.Extension": ""},
 	},
 	"ExportFiling": {
-		change: upsFiled, oldRefused: true,
+		change: upsFiled,
 		purchase: map[string]string{
 			upsForms + "FormType": `["01","11"]`, upsForms + "EEIFilingOption.ShipperFiled.PreDepartureITNNumber": "X20261201123456",
 			"ShipFrom.TaxIdentificationNumber": "123456789", upsForms + "Product.0.ExportType": "F", upsForms + "Product.0.SEDTotalValue": "80.50",
@@ -90,83 +87,82 @@ var upsCases = map[string]upsCase{
 		quote:  map[string]string{"InvoiceLineTotal": "", "DeliveryTimeInformation": ""},
 	},
 	"DutiesPaid": {
-		change: func(s *carrier.Shipment) { s.Customs.DutiesPaidBy = "sender" }, oldRefused: true,
-		quote: map[string]string{"PaymentDetails.ShipmentCharge.#.Type": `["01","02"]`},
+		change: func(s *carrier.Shipment) { s.Customs.DutiesPaidBy = "sender" },
+		quote:  map[string]string{"PaymentDetails.ShipmentCharge.#.Type": `["01","02"]`},
 	},
 	"NoDutiesToPuertoRico": {
 		change: func(s *carrier.Shipment) {
 			s.Service, s.ShipTo, s.Customs.DutiesPaidBy, s.Signature = "02", upsAddress("PR", "", "00901", "787 555 0100"), "sender", "adult"
 		},
-		purchase:   map[string]string{"PaymentInformation.ShipmentCharge.#.Type": `["01"]`, "Package.0.PackageServiceOptions.DeliveryConfirmation.DCISType": "3"},
-		oldRefused: true,
+		purchase: map[string]string{"PaymentInformation.ShipmentCharge.#.Type": `["01"]`, "Package.0.PackageServiceOptions.DeliveryConfirmation.DCISType": "3"},
 	},
 	"SignatureToGuam": {
 		change: func(s *carrier.Shipment) {
 			s.ShipTo, s.Signature = upsAddress("GU", "", "96910", "671 555 0100"), "adult"
 		},
-		purchase: map[string]string{"ShipmentServiceOptions.DeliveryConfirmation.DCISType": "2"}, oldRefused: true,
+		purchase: map[string]string{"ShipmentServiceOptions.DeliveryConfirmation.DCISType": "2"},
 	},
 	"WithinGuam": {
 		change: func(s *carrier.Shipment) {
 			s.ShipFrom, s.ShipTo, s.Customs = upsAddress("GU", "", "96910", ""), upsAddress("GU", "", "96913", ""), nil
 		},
-		purchase: map[string]string{"ReferenceNumber.1.Value": "#1001"}, oldRefused: true,
+		purchase: map[string]string{"ReferenceNumber.1.Value": "#1001"},
 	},
 	"Documents": {
 		change:   func(s *carrier.Shipment) { s.ShipFrom, s.Customs.Contents = upsLondon, "documents" },
-		purchase: map[string]string{"DocumentsOnlyIndicator": "Y"}, oldRefused: true,
-		quote: map[string]string{"DocumentsOnlyIndicator": "Y", "DeliveryTimeInformation.PackageBillType": "02"},
+		purchase: map[string]string{"DocumentsOnlyIndicator": "Y"},
+		quote:    map[string]string{"DocumentsOnlyIndicator": "Y", "DeliveryTimeInformation.PackageBillType": "02"},
 	},
 	"DocumentsToCanada": {
 		change: func(s *carrier.Shipment) {
 			s.ShipTo, s.Customs.Contents = upsAddress("CA", "QC", "H2X 1Y4", "514 555 0100"), "documents"
 		},
-		purchase: map[string]string{"DocumentsOnlyIndicator": ""}, oldRefused: true,
+		purchase: map[string]string{"DocumentsOnlyIndicator": ""},
 	},
 	"CPF": {
 		change: func(s *carrier.Shipment) {
 			s.ShipTo, s.Customs.TaxIDs = upsAddress("BR", "SP", "01310-100", "+55 11 5555 0100"), []carrier.TaxID{{Party: "recipient", Type: "other", Number: "123.456.789-09", Country: "BR"}}
 		},
-		purchase: map[string]string{upsTaxID + "IDNumberTypeCode": "0005", upsTaxID + "IDNumberRequestingCntryCd": "BR"}, oldRefused: true,
+		purchase: map[string]string{upsTaxID + "IDNumberTypeCode": "0005", upsTaxID + "IDNumberRequestingCntryCd": "BR"},
 	},
 	"CNPJ": {
 		change: func(s *carrier.Shipment) {
 			s.ShipTo, s.Customs.TaxIDs = upsAddress("BR", "SP", "01310-100", "+55 11 5555 0100"), []carrier.TaxID{{Party: "recipient", Type: "other", Number: "12.345.678/0001-95", Country: "BR"}}
 		},
-		purchase: map[string]string{upsTaxID + "IDNumberTypeCode": "1002"}, oldRefused: true,
+		purchase: map[string]string{upsTaxID + "IDNumberTypeCode": "1002"},
 	},
 	"Vietnam": {
 		change:   func(s *carrier.Shipment) { s.ShipTo = upsAddress("VN", "VN-44", "880000", "+84 24 3555 0100") },
-		purchase: map[string]string{"ShipTo.Address.StateProvinceCode": "VN-44"}, oldRefused: true,
-		quote: map[string]string{"ShipTo.Address.StateProvinceCode": "44"},
+		purchase: map[string]string{"ShipTo.Address.StateProvinceCode": "VN-44"},
+		quote:    map[string]string{"ShipTo.Address.StateProvinceCode": "44"},
 	},
 	"Hanoi": {
 		change:   func(s *carrier.Shipment) { s.ShipTo = upsAddress("VN", "Hà Nội", "", "+84 24 3555 0100") },
-		purchase: map[string]string{"ShipTo.Address.StateProvinceCode": "VN-HN"}, oldRefused: true,
+		purchase: map[string]string{"ShipTo.Address.StateProvinceCode": "VN-HN"},
 	},
 	"Ireland": {
 		change:   func(s *carrier.Shipment) { s.ShipTo = upsAddress("IE", "Co. Galway", "", "+353 91 555 010") },
-		purchase: map[string]string{"ShipTo.Address.StateProvinceCode": "G"}, oldRefused: true,
+		purchase: map[string]string{"ShipTo.Address.StateProvinceCode": "G"},
 	},
 	"Mexico": {
 		change:   func(s *carrier.Shipment) { s.ShipTo = upsAddress("MX", "Q ROO", "77500", "+52 998 555 0100") },
-		purchase: map[string]string{"ShipTo.Address.StateProvinceCode": "ROO"}, oldRefused: true,
+		purchase: map[string]string{"ShipTo.Address.StateProvinceCode": "ROO"},
 	},
 	"Kuwait": {
 		change:   func(s *carrier.Shipment) { s.ShipTo = upsAddress("KW", "", "", "+965 2255 0100") },
-		purchase: map[string]string{"ShipTo.Address.PostalCode": ""}, oldRefused: true,
+		purchase: map[string]string{"ShipTo.Address.PostalCode": ""},
 	},
 	"ThreeStreetLines": {
 		change: func(s *carrier.Shipment) {
 			upsDomestic(s)
 			s.ShipTo.Street1, s.ShipTo.Street2 = "Northern Innovation Campus Building Seven, 1200 Old Riverside Parkway, Suite 410", ""
 		},
-		purchase: map[string]string{"ShipTo.Address.AddressLine.#": "3"}, oldRefused: true,
+		purchase: map[string]string{"ShipTo.Address.AddressLine.#": "3"},
 	},
 	"Australia": {
 		change:   func(s *carrier.Shipment) { s.ShipTo = upsAddress("AU", "New South Wales", "2000", "+61 2 5550 0100") },
-		purchase: map[string]string{"ShipTo.Address.StateProvinceCode": "NSW"}, oldRefused: true,
-		quote: map[string]string{"ShipTo.Address.StateProvinceCode": ""},
+		purchase: map[string]string{"ShipTo.Address.StateProvinceCode": "NSW"},
+		quote:    map[string]string{"ShipTo.Address.StateProvinceCode": ""},
 	},
 	"GroundSaverToPOBox": {
 		change: func(s *carrier.Shipment) {
@@ -177,7 +173,7 @@ var upsCases = map[string]upsCase{
 	},
 	"ExtraService": {
 		change:   func(s *carrier.Shipment) { s.Service = "72" },
-		purchase: map[string]string{"Service.Code": "72"}, quote: map[string]string{"Service.Code": "72"}, oldRefused: true,
+		purchase: map[string]string{"Service.Code": "72"}, quote: map[string]string{"Service.Code": "72"},
 	},
 }
 
@@ -216,9 +212,6 @@ func TestUPSOrders(t *testing.T) {
 			requireSent("ShipmentRequest.Shipment", tt.purchase)
 			require.Len(t, rates, 1)
 			require.Equal(t, rates[0].Cost, label.Cost)
-
-			old := set.Adapter("ups").Buy(t.Context(), carrier.Purchase{Reference: "OLD", Shipment: s, RequestFormat: carrier.RequestFormat2})
-			require.Equal(t, tt.oldRefused, old.Outcome == carrier.Rejected, old.Message)
 		})
 	}
 }

@@ -51,7 +51,6 @@ func needsGoodsList(seller Seller, product string, s carrier.Shipment) bool {
 const maxParcelDescription = 35
 
 // ParcelDescription returns the description that each parcel to, from or within Mexico needs, and "" on other routes.
-// It is part of the requests of stored orders, so a change needs a new [carrier.Shipment.Revision].
 func ParcelDescription(s carrier.Shipment) string {
 	switch {
 	case s.ShipFrom.Country != "MX" && s.ShipTo.Country != "MX":

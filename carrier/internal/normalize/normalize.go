@@ -83,7 +83,7 @@ func (d Defaults) Shipment(c carrier.Describer, s carrier.Shipment, orderID stri
 		orderID = orderID[strings.LastIndex(orderID, "/")+1:]
 	}
 	d.fill(&s, &l, orderID, now)
-	s.Revision, s.CutCompany = revision(c, s, orderID), false
+	s.Revision, s.CutCompany = carrier.CurrentRevision, false
 	return s, changed
 }
 
@@ -92,17 +92,6 @@ func addresses(s *carrier.Shipment) []*carrier.Address {
 		return []*carrier.Address{&s.ShipFrom, &s.ShipTo}
 	}
 	return []*carrier.Address{&s.ShipFrom, &s.ShipTo, s.ReturnAddress}
-}
-
-// revision returns the oldest revision that sends the shipment correctly.
-func revision(c carrier.Describer, s carrier.Shipment, orderID string) int {
-	if s.DeclaresGoods() || s.ReturnAddress != nil {
-		return max(carrier.Revision1, c.Limits(s).Revision)
-	}
-	if s.References == defaultReferences(orderID) {
-		s.References = [2]string{} // A long order id must not keep an ordinary order from an older worker.
-	}
-	return c.Limits(s).Revision
 }
 
 // defaultReferences holds the order id. An id that is too long for one reference continues in the second.
