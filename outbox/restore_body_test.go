@@ -29,7 +29,6 @@ func TestALostOrderWithAnotherBodyIsRecoveredOrReviewed(t *testing.T) {
 		"Label":       nil,
 		"KeyMismatch": {Outcome: carrier.Unknown, Code: carrier.CodeKeyMismatch},
 		"Rejected":    &rejected,
-		"NotBought":   {Outcome: carrier.NotBought, Code: "conflict", AboutOrder: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

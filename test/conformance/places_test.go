@@ -155,7 +155,8 @@ func TestStoredOrdersKeepTheirPlacesOnlyAtUSPS(t *testing.T) {
 // The simulator must enforce the rules of revisedPlaces, or TestPlaces would prove nothing.
 func TestSimulatorRefusesUnrevisedPlaces(t *testing.T) {
 	t.Parallel()
-	descriptions := regexp.MustCompile(`("(?:Description|content_description|contents_explanation)":)"(?:Merchandise|Cotton jumper|Knitted[^"]*)"`)
+	descriptions := regexp.MustCompile(`([{,])"(content_description|contents_explanation)":"[^"]*"|({)"Description":"(Merchandise|Cotton jumper|Knitted[^"]*)"`)
+	tidy := strings.NewReplacer(",,", ",", "{,", "{", ",}", "}")
 	territories := strings.NewReplacer(`"XC"`, `"ES"`, `"XL"`, `"ES"`, `"IC"`, `"ES"`)
 	for _, o := range revisedPlaces {
 		set := o.start(t)
@@ -164,7 +165,7 @@ func TestSimulatorRefusesUnrevisedPlaces(t *testing.T) {
 			if strings.Contains(o.sent, "CountryCode") {
 				return territories.Replace(body)
 			}
-			return descriptions.ReplaceAllString(body, `$1""`)
+			return tidy.Replace(descriptions.ReplaceAllString(body, "$1$3"))
 		})
 		result := set.Buy(t.Context(), o.kind(), s)
 		require.Equal(t, o.kind() == "usps", result.Outcome == carrier.Bought, o.sent)
