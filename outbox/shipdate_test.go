@@ -15,7 +15,7 @@ import (
 	"waybill/outbox/accept"
 	"waybill/outbox/machine"
 	"waybill/outbox/purchase"
-	"waybill/outbox/query"
+	"waybill/outbox/shippable"
 	"waybill/test/accounts"
 	"waybill/test/testdb"
 )
@@ -103,7 +103,7 @@ func TestShipDateMovesAtEveryAdapter(t *testing.T) {
 			}
 			require.GreaterOrEqual(t, date, today)
 			require.Contains(t, acceptedRequests(set), strings.ReplaceAll(date, "-", ""))
-			require.Equal(t, date, testdb.Value[string](t, b.db, `SELECT `+query.ShipDate+` FROM labels AS l JOIN label_intents AS i USING (intent_id)`),
+			require.Equal(t, date, testdb.Value[string](t, b.db, `SELECT `+shippable.ShipDate+` FROM labels AS l JOIN label_intents AS i USING (intent_id)`),
 				"the date of the label's manifest")
 		})
 	}

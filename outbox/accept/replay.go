@@ -18,15 +18,15 @@ import (
 // AnswerKind classifies the result of a submission.
 type AnswerKind string
 
-// The kinds of result. Package outbox documents them.
+// The kinds of result.
 const (
-	Accepted       AnswerKind = "accepted"
-	InProgress     AnswerKind = "in_progress"
-	Doubtful       AnswerKind = "in_doubt"
-	Final          AnswerKind = "final"
-	KeyReused      AnswerKind = "key_reused"
-	ParcelLabelled AnswerKind = "parcel_labelled"
-	NoSuchKey      AnswerKind = "no_such_key"
+	Accepted       AnswerKind = "accepted"        // The submission has become a new intent.
+	InProgress     AnswerKind = "in_progress"     // It repeats an intent that is pending.
+	Doubtful       AnswerKind = "in_doubt"        // It repeats an intent that is in doubt.
+	Final          AnswerKind = "final"           // It repeats a final intent, and gets the saved response.
+	KeyReused      AnswerKind = "key_reused"      // Its key was used with another body.
+	ParcelLabelled AnswerKind = "parcel_labelled" // Its parcel was ordered under another key.
+	NoSuchKey      AnswerKind = "no_such_key"     // Lookup has not found the key.
 )
 
 // Answer is the result of a submission.

@@ -3,7 +3,6 @@ package manifest
 import (
 	"waybill/internal/bykey"
 	"waybill/internal/derived"
-	"waybill/outbox/query"
 	"waybill/outbox/shippable"
 )
 
@@ -21,7 +20,7 @@ var classify = `
 		WHERE label_id = t.label_id AND NOT EXISTS (SELECT FROM manifest_labels WHERE label_id = t.label_id AND left_off IS NULL) LIMIT 1
 	) AS l,
 	LATERAL (SELECT request::jsonb, remote_id, erased_at FROM label_intents WHERE intent_id = l.intent_id LIMIT 1) AS i,
-	LATERAL (SELECT ` + query.ShipDate + ` AS ship_date OFFSET 0) AS d`
+	LATERAL (SELECT ` + shippable.ShipDate + ` AS ship_date OFFSET 0) AS d`
 
 // Unmanifested holds the labels that are on no manifest, and the size of each class.
 var Unmanifested = derived.Table{Name: "unmanifested_labels", Batch: 1000, Rebuild: []string{

@@ -24,7 +24,7 @@ import (
 type label struct {
 	id                                 uuid.UUID
 	caller, carrier, account, shipDate string
-	parcels                            query.Parcels
+	parcels                            []carrier.ParcelRef
 	boughtAt                           time.Time
 
 	voidState    string
@@ -157,7 +157,7 @@ func (r *labelReader) readWith(ctx context.Context, further func(*label) columns
 		SELECT `+selected.SQL()+`
 		FROM `+from+`
 		CROSS JOIN LATERAL (SELECT * FROM label_intents AS i WHERE i.intent_id = l.intent_id LIMIT 1) AS i
-		CROSS JOIN LATERAL (SELECT `+query.ShipDate+` AS ship_date OFFSET 0) AS d
+		CROSS JOIN LATERAL (SELECT `+shippable.ShipDate+` AS ship_date OFFSET 0) AS d
 		WHERE `+condition+`
 		ORDER BY l.label_id`, args...,
 	).Query(func(rows pgx.Rows) error {

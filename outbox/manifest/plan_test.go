@@ -18,7 +18,7 @@ func TestOnlyListedManifestsAreTruncated(t *testing.T) {
 	}{{MaxLabels, MaxLabels, false}, {MaxLabels + 1, MaxLabels, false}, {MaxLabels + 1, MaxLabels + 1, true}} {
 		g, s := &group{rules: carrier.ManifestRules{WholeAccount: tt.wholeAccount}}, selection{scope: query.Scope{All: true}}
 		for range tt.labels {
-			s.labels = append(s.labels, &label{group: g, voidState: void.None, parcels: query.Parcels{{TrackingNo: "T"}}})
+			s.labels = append(s.labels, &label{group: g, voidState: void.None, parcels: []carrier.ParcelRef{{TrackingNo: "T"}}})
 		}
 		p, refusal := s.plan()
 		require.Nil(t, refusal)

@@ -51,7 +51,7 @@ type kind struct {
 	title  string
 }
 
-// kinds is the one table from code to status. Saved responses have their own titles, in package outbox.
+// kinds is the one table from code to status. Saved responses have their own titles, in outbox/internal/intent.
 var kinds = map[Code]kind{
 	IdempotencyKeyMissing: {http.StatusBadRequest, "Idempotency-Key is missing"},
 	IdempotencyKeyInvalid: {http.StatusBadRequest, "Idempotency-Key is not valid"},

@@ -3,6 +3,8 @@ package purchase
 import (
 	"context"
 
+	"github.com/riverqueue/river"
+
 	"waybill/carrier"
 	"waybill/internal/groupcommit"
 	"waybill/outbox/internal/dispatch"
@@ -57,7 +59,7 @@ func (p *Pass) twoSteps() bool {
 
 // unmeteredPass returns a pass without a transaction if the job's account has no budget to share, and otherwise nil.
 // The job's account is only a hint, which the claim checks.
-func (w *Worker) unmeteredPass(ctx context.Context, job *Job) (*Pass, error) {
+func (w *Worker) unmeteredPass(ctx context.Context, job *river.Job[jobs.BuyLabel]) (*Pass, error) {
 	name := job.Args.Carrier
 	account, known := w.Accounts[name]
 	if !known || job.Args.Resumed.Permit || w.crowded(job, name) || w.cfg.Lineage.Lost() {
@@ -71,7 +73,7 @@ func (w *Worker) unmeteredPass(ctx context.Context, job *Job) (*Pass, error) {
 }
 
 // UsePass makes an attempt within the account's limits, and reports the result to the dispatcher.
-func (w *Worker) UsePass(ctx context.Context, job *Job, p *Pass) error {
+func (w *Worker) UsePass(ctx context.Context, job *river.Job[jobs.BuyLabel], p *Pass) error {
 	name := p.Account.Carrier.Name()
 	p.report = dispatch.Report{IntentID: job.Args.IntentID}
 	if p.Permit != nil {
@@ -93,11 +95,11 @@ func (w *Worker) UsePass(ctx context.Context, job *Job, p *Pass) error {
 
 // hasShare reports whether the job counts towards an account's share of the shared queue. Without shares, a carrier
 // that hangs would occupy all of that queue's workers.
-func (w *Worker) hasShare(job *Job, name string) bool {
+func (w *Worker) hasShare(job *river.Job[jobs.BuyLabel], name string) bool {
 	return job.Queue == jobs.SharedQueue && w.Accounts[name].Share > 0 && jobs.Queue(name) != jobs.SharedQueue
 }
 
 // crowded reports whether the account has used up its share, so that the job must be parked.
-func (w *Worker) crowded(job *Job, name string) bool {
+func (w *Worker) crowded(job *river.Job[jobs.BuyLabel], name string) bool {
 	return w.hasShare(job, name) && w.busy[name].Load() >= int64(w.Accounts[name].Share)
 }

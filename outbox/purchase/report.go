@@ -11,6 +11,7 @@ import (
 	"waybill/internal/loop"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/intent"
+	"waybill/outbox/jobs"
 	"waybill/outbox/machine"
 )
 
@@ -20,16 +21,16 @@ var retrySchedule = loop.Schedule{
 }
 
 // NextRetry returns the time of a failed job's next run, by exponential backoff with full jitter.
-func (w *Worker) NextRetry(job *Job) time.Time {
+func (w *Worker) NextRetry(job *river.Job[jobs.BuyLabel]) time.Time {
 	return w.cfg.Now().Add(retrySchedule.Delay(Failures(job)))
 }
 
 // Failures returns the number of failed runs of a job and of the jobs that it has replaced.
-func Failures(job *Job) int { return job.Args.Resumed.Retries + len(job.Errors) }
+func Failures(job *river.Job[jobs.BuyLabel]) int { return job.Args.Resumed.Retries + len(job.Errors) }
 
 // reportTakeover counts and logs a claim over an expired lease. The claim may have ended the attempt at once, by asking for a search
 // or for manual review.
-func (w *Worker) reportTakeover(job *Job, c *intent.Claim) {
+func (w *Worker) reportTakeover(job *river.Job[jobs.BuyLabel], c *intent.Claim) {
 	w.cfg.Metrics.Takeovers.Inc()
 	w.Logger.Warn("took over from an attempt that stored no result",
 		zap.Stringer("intent_id", job.Args.IntentID), zap.Int64("job_id", job.ID), zap.String("carrier", c.Order.Carrier),

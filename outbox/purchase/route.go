@@ -24,7 +24,7 @@ import (
 // routeRequest is a job that asks the dispatcher for a pass.
 type routeRequest struct {
 	worker *Worker
-	job    *Job
+	job    *river.Job[jobs.BuyLabel]
 
 	// holder is generated before the transaction, so that a retry after an unknown commit recognises its own permit.
 	holder uuid.UUID
@@ -42,7 +42,7 @@ type routed struct {
 
 // Route decides which account an order uses, and whether it goes now or is parked. Without a pass, the error is the
 // job's result for River.
-func (w *Worker) Route(ctx context.Context, job *Job) (*Pass, error) {
+func (w *Worker) Route(ctx context.Context, job *river.Job[jobs.BuyLabel]) (*Pass, error) {
 	ctx = groupcommit.WithUrgency(ctx, w.urgency(job, nil))
 	// An abandoned request would leave its permit to expire.
 	r, err := w.routing.Do(context.WithoutCancel(ctx), routeRequest{worker: w, job: job, holder: uuid.New()})

@@ -1,6 +1,8 @@
 package purchase
 
 import (
+	"github.com/riverqueue/river"
+
 	"waybill/internal/groupcommit"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/jobs"
@@ -10,11 +12,11 @@ import (
 const spareLingers = 10
 
 // isBulk reports whether no caller is waiting for the job's order.
-func isBulk(job *Job) bool { return job.Priority > int(policy.High) }
+func isBulk(job *river.Job[jobs.BuyLabel]) bool { return job.Priority > int(policy.High) }
 
 // urgency says how long a job's commits may wait for those of other jobs. p is nil before the job has a pass.
 // Most of a transaction's cost does not depend on its size, so bulk purchases wait as long as that is harmless.
-func (w *Worker) urgency(job *Job, p *Pass) groupcommit.Urgency {
+func (w *Worker) urgency(job *river.Job[jobs.BuyLabel], p *Pass) groupcommit.Urgency {
 	switch {
 	case !isBulk(job):
 		return groupcommit.Immediate
@@ -27,7 +29,7 @@ func (w *Worker) urgency(job *Job, p *Pass) groupcommit.Urgency {
 
 // canLinger reports whether a job holds nothing scarce: a part of its account's limits, one of the last places in the
 // worker, or a short lease.
-func (w *Worker) canLinger(job *Job, p *Pass) bool {
+func (w *Worker) canLinger(job *river.Job[jobs.BuyLabel], p *Pass) bool {
 	name := p.Account.Carrier.Name()
 	roomy := job.Queue == jobs.SharedQueue && w.cfg.Dispatcher.HasSpareRoom() && w.busy[name].Load() <= int64(p.Account.Share/2)
 	longLease := w.cfg.Leases.Of(name)-p.Account.Timeout >= spareLingers*w.cfg.Batch.Linger

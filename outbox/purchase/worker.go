@@ -19,9 +19,6 @@ import (
 	"waybill/outbox/machine"
 )
 
-// Job is a purchase job. It only says that an intent may need work, so a repeated or late job is harmless.
-type Job = river.Job[jobs.BuyLabel]
-
 // Worker works purchase jobs. Any number may run at once, in any number of processes.
 type Worker struct {
 	river.WorkerDefaults[jobs.BuyLabel]
@@ -64,7 +61,7 @@ var errWrongPass = errors.New("the step needs another pass")
 const maxPasses = 3
 
 // Work gets the dispatcher's pass for a job, and makes one attempt with it. Its error is the job's result for River.
-func (w *Worker) Work(ctx context.Context, job *Job) error {
+func (w *Worker) Work(ctx context.Context, job *river.Job[jobs.BuyLabel]) error {
 	if err := fault.Point(ctx, "claim", "before_queue"); err != nil {
 		return err
 	}
@@ -87,7 +84,7 @@ func (w *Worker) Work(ctx context.Context, job *Job) error {
 }
 
 // attempt takes one step under one lease. For a plain purchase, that is the whole purchase.
-func (w *Worker) attempt(ctx context.Context, job *Job, pass *Pass) error {
+func (w *Worker) attempt(ctx context.Context, job *river.Job[jobs.BuyLabel], pass *Pass) error {
 	// Claim and record: one transaction takes the lease, plans the step, and records a purchase call as open.
 	claim, err := w.cfg.Intents.Claim(ctx, w.ClaimRequest(job.Args.IntentID, pass))
 	if err != nil {

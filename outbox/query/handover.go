@@ -5,7 +5,6 @@ import (
 	"time"
 	"uuid"
 
-	"waybill/carrier"
 	"waybill/outbox/shippable"
 )
 
@@ -34,9 +33,6 @@ type Scan struct {
 // TimeZone is SQL for the warehouse's time zone in the order of an intent i.
 const TimeZone = `coalesce(i.request ->> 'time_zone', 'UTC')`
 
-// ShipDate is SQL for the ship date of a label l with intent i.
-const ShipDate = shippable.ShipDate
-
 // CarrierLabelID is SQL for the id of a label l that is sent to its carrier. A sandbox may give many labels one id,
 // which is then stored with a suffix to keep it unique.
 const CarrierLabelID = `CASE WHEN l.test_mode THEN replace(l.carrier_label_id, '~' || l.label_id, '') ELSE l.carrier_label_id END`
@@ -48,9 +44,6 @@ const ParcelRefs = `coalesce(
 		FROM label_pieces AS p WHERE p.label_id = l.label_id
 	),
 	json_build_array(json_build_object('LabelID', ` + CarrierLabelID + `, 'TrackingNo', l.tracking_no)))`
-
-// Parcels are the pieces of a label, or its only parcel.
-type Parcels = []carrier.ParcelRef
 
 // manifestColumn and scanColumn select the manifest and the scan of a label l. Neither changes the label's revision.
 const manifestColumn = `coalesce(

@@ -16,6 +16,7 @@ import (
 	"waybill/outbox/internal/labelid"
 	"waybill/outbox/jobs"
 	"waybill/outbox/query"
+	"waybill/outbox/shippable"
 )
 
 const (
@@ -152,7 +153,7 @@ func (a Account) discover(ctx context.Context, tx pgx.Tx, after, before uuid.UUI
 			LIMIT 1
 		) AS l
 		CROSS JOIN LATERAL (SELECT * FROM label_intents AS i WHERE i.intent_id = l.intent_id LIMIT 1) AS i
-		CROSS JOIN LATERAL (SELECT `+query.ShipDate+` AS ship_date) AS d
+		CROSS JOIN LATERAL (SELECT `+shippable.ShipDate+` AS ship_date) AS d
 		WHERE l.carrier = $2 AND l.account = $3 AND l.tracking_no <> ''`, page, a.id(), a.Carrier.Account())
 	var found []newLabel
 	if err := selected.ForEach(rows, func() error {

@@ -32,7 +32,7 @@ type check struct {
 	dates
 
 	id, intentID      uuid.UUID
-	parcels           query.Parcels
+	parcels           []carrier.ParcelRef
 	orderedAt, soldAt time.Time
 	shipDate          string
 

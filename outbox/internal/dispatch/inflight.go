@@ -20,10 +20,8 @@ type flightLane struct {
 	reservations bool
 }
 
-type flightPositions = position.Positions[flightLane]
-
 // flightRanges returns a table of the accounts with the positions of their permits and reservations.
-func flightRanges(accounts []string, from flightPositions) *columns.Table {
+func flightRanges(accounts []string, from position.Positions[flightLane]) *columns.Table {
 	return columns.Unnest(accounts,
 		columns.Of("name", "text", func(name *string) string { return *name }),
 		columns.Of("permits", "timestamptz", func(name *string) time.Time { return from[flightLane{*name, false}] }),
@@ -60,7 +58,7 @@ func queueReadStale(batch *pgx.Batch, accounts *columns.Table, stale *bool) {
 func (d *Dispatcher) flightQueue() position.Queue[flightLane] {
 	return position.Queue[flightLane]{
 		Name: "permits", Tables: []string{"dispatch_accounts"}, Indexes: []string{"dispatch_permits_granted", "spend_reservations_reserved"},
-		Heads: func(batch *pgx.Batch, from flightPositions, found func(flightLane, *time.Time)) {
+		Heads: func(batch *pgx.Batch, from position.Positions[flightLane], found func(flightLane, *time.Time)) {
 			accounts := flightRanges(d.usedAccounts(), from)
 			batch.Queue(`
 				SELECT c.name,

@@ -38,15 +38,12 @@ type head struct {
 	since time.Time
 }
 
-// lanePositions has only the lanes in which this process has seen or parked a ticket. The next scan finds any others.
-type lanePositions = position.Positions[lane]
-
 // ticketQueue describes the parked work of the accounts that this process uses.
 func (d *Dispatcher) ticketQueue() position.Queue[lane] {
 	return position.Queue[lane]{
 		Name: "parked work", Tables: []string{"dispatch_tickets"}, Slack: time.Second,
 		Indexes: []string{"dispatch_tickets_queues", "dispatch_tickets_route", "dispatch_tickets_wake"},
-		Heads: func(batch *pgx.Batch, from lanePositions, found func(lane, *time.Time)) {
+		Heads: func(batch *pgx.Batch, from position.Positions[lane], found func(lane, *time.Time)) {
 			queueReadQueues(batch, d.usedAccounts(), from, found)
 			queueReadRoutes(batch, from, func(l lane, _ []string, since *time.Time) { found(l, since) })
 			queueReadWake(batch, from, func(at *time.Time) { found(lane{}, at) })
@@ -63,7 +60,8 @@ func (d *Dispatcher) rewind(t ticketRow) {
 }
 
 // knownLanes returns the lanes that keep accepts, each with its position.
-func knownLanes(from lanePositions, keep func(lane) bool) (known []head) {
+// The positions have only the lanes in which this process has seen or parked a ticket. The next scan finds any others.
+func knownLanes(from position.Positions[lane], keep func(lane) bool) (known []head) {
 	for l, since := range from {
 		if keep(l) {
 			known = append(known, head{l, since})
@@ -91,7 +89,7 @@ func laneColumns(more ...columns.Column[head]) []columns.Column[head] {
 const inQueue = `carrier = lane.carrier AND need = lane.need AND class = lane.class AND caller_id = lane.caller_id AND since >= lane.since`
 
 // queueReadQueues finds the oldest ticket in each queue of the accounts. Without positions, it uses a loose index scan.
-func queueReadQueues(batch *pgx.Batch, accounts []string, from lanePositions, found func(lane, *time.Time)) {
+func queueReadQueues(batch *pgx.Batch, accounts []string, from position.Positions[lane], found func(lane, *time.Time)) {
 	const tickets = `SELECT carrier, need, class, caller_id, since FROM dispatch_tickets`
 	const first = `ORDER BY need, class, caller_id, since LIMIT 1`
 	sql, args := `
@@ -121,7 +119,7 @@ func queueReadQueues(batch *pgx.Batch, accounts []string, from lanePositions, fo
 }
 
 // queueReadRoutes finds the oldest ticket in each lane of a route. Without positions, it uses a loose index scan.
-func queueReadRoutes(batch *pgx.Batch, from lanePositions, found func(l lane, route []string, since *time.Time)) {
+func queueReadRoutes(batch *pgx.Batch, from position.Positions[lane], found func(l lane, route []string, since *time.Time)) {
 	const tickets = `SELECT carrier, route, class, since FROM dispatch_tickets WHERE route IS NOT NULL`
 	const first = `ORDER BY carrier, route, class, since LIMIT 1`
 	sql, args := `
@@ -155,7 +153,7 @@ func queueReadRoutes(batch *pgx.Batch, from lanePositions, found func(l lane, ro
 }
 
 // queueReadWake finds the earliest wake time that has come.
-func queueReadWake(batch *pgx.Batch, from lanePositions, found func(*time.Time)) {
+func queueReadWake(batch *pgx.Batch, from position.Positions[lane], found func(*time.Time)) {
 	batch.Queue(`SELECT (SELECT wake_at FROM dispatch_tickets WHERE wake_at BETWEEN $1 AND now() ORDER BY wake_at LIMIT 1)`, from[lane{}]).
 		QueryRow(func(row pgx.Row) error {
 			var at *time.Time

@@ -11,6 +11,7 @@ import (
 
 	"waybill/internal/bykey"
 	"waybill/internal/columns"
+	"waybill/internal/position"
 	"waybill/outbox/accountstate"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/txn"
@@ -49,7 +50,7 @@ func (s *state) clock(local time.Time) time.Time { return s.now.Add(local.Sub(s.
 func (s *state) local(t time.Time) time.Time { return s.readAt.Add(t.Sub(s.now)) }
 
 // queueLoad reads the accounts into states.
-func (d *Dispatcher) queueLoad(batch *pgx.Batch, accounts []Account, flights flightPositions, states map[string]*state) {
+func (d *Dispatcher) queueLoad(batch *pgx.Batch, accounts []Account, flights position.Positions[flightLane], states map[string]*state) {
 	names := namesOf(accounts)
 	for _, name := range names {
 		d.view(name)

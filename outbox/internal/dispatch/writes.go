@@ -13,6 +13,7 @@ import (
 
 	"waybill/internal/bykey"
 	"waybill/internal/columns"
+	"waybill/internal/position"
 	"waybill/outbox/accountstate"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/jobs"
@@ -77,7 +78,7 @@ func newWrites() writes {
 	}
 }
 
-func (w *writes) queue(batch *pgx.Batch, from flightPositions) {
+func (w *writes) queue(batch *pgx.Batch, from position.Positions[flightLane]) {
 	w.queueTickets(batch)
 	ended := columns.Values(w.ended, func(p *endedPermit) uuid.UUID { return p.ID })
 	if len(ended) > 0 {
