@@ -56,7 +56,7 @@ func NewAllocations(all []Allocation, credits map[string]Credit) *Allocations {
 		if !al.Fixed && al.CreditID != "" {
 			credit := credits[al.CreditID]
 			cents := min(al.Net+al.Tax, credit.Cents-s.assigned[al.CreditID])
-			al.Tax = prorate(al.Tax, cents, al.Net+al.Tax)
+			al.Tax = Prorate(al.Tax, cents, al.Net+al.Tax)
 			al.Net, al.line = cents-al.Tax, credit.Line
 			s.assigned[al.CreditID] += cents
 		}
@@ -145,7 +145,7 @@ func (a *audit) flagCreditedTwice() {
 
 // reserve takes an amount, including tax, out of a credit, because a person has allocated it.
 func (p *posting) reserve(cents int64) {
-	tax := prorate(p.spareTax, cents, p.open+p.spareTax)
+	tax := Prorate(p.spareTax, cents, p.open+p.spareTax)
 	p.open, p.spareTax = max(p.open-(cents-tax), 0), max(p.spareTax-tax, 0)
 }
 
@@ -171,7 +171,7 @@ func (a *audit) listCredits() {
 			continue // It corrects a parcel whose charges are approved.
 		}
 		net := -p.amount - p.returnsRoutine
-		tax := max(prorate(p.tax.cents, net, p.amount), 0)
+		tax := max(Prorate(p.tax.cents, net, p.amount), 0)
 		line := largest(p.lines)
 		a.Credits = append(a.Credits, Credit{ID: p.creditID(), Line: line, Cents: net + tax, Tax: tax, onGoods: a.onGoods[line]})
 	}
@@ -192,6 +192,3 @@ func (a *audit) mayBeLump(p *posting) bool {
 	// A lower weight or surcharge explains itself, but a general credit beyond the parcel's own overcharge does not.
 	return p.exceedsCharges || kind == invoice.Unknown || kind == invoice.Adjustment && (len(p.applications) > 0 || p.returnsRoutine > 0)
 }
-
-// Prorate returns amount * part / whole, rounded half away from zero, or 0 if whole is 0.
-func Prorate(amount, part, whole int64) int64 { return prorate(amount, part, whole) }

@@ -149,7 +149,7 @@ func causesInPrice(price []*Charge, excess int64) []causeShare {
 // newSurcharges returns the surcharges that explain an excess, each with its part of the fuel, and what they leave unexplained.
 func newSurcharges(lines []*Charge, excess, fuel int64) (shares []causeShare, rest int64) {
 	for _, c := range slices.SortedStableFunc(slices.Values(lines), func(x, y *Charge) int { return cmp.Compare(y.Amount.Cents, x.Amount.Cents) }) {
-		cents := min(c.Amount.Cents+max(prorate(fuel, c.Amount.Cents, sum(lines).Cents), 0), excess)
+		cents := min(c.Amount.Cents+max(Prorate(fuel, c.Amount.Cents, sum(lines).Cents), 0), excess)
 		if c.Kind != invoice.Freight && cents > 0 && c.Amount.Cents <= excess && 2*cents >= excess {
 			shares, excess = append(shares, causeShare{causeOfLine(c), cents, c}), excess-cents
 		}

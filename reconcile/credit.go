@@ -224,9 +224,9 @@ const taxRounding = 1
 // taxReleased returns the tax of a charge that is settled along with net of the taxed credit p. It uses the
 // charge's own rate, so that rounding leaves no remainder, unless the credit has clearly less tax.
 func (p *posting) taxReleased(charge *posting, net int64) int64 {
-	share := func(open int64) int64 { return prorate(charge.questionedTax, open, charge.questioned) }
+	share := func(open int64) int64 { return Prorate(charge.questionedTax, open, charge.questioned) }
 	due := share(charge.open) - share(charge.open-net)
-	if credited := prorate(-p.tax.cents, net, -p.amount); credited < due-taxRounding && !p.tax.estimated && !charge.tax.estimated {
+	if credited := Prorate(-p.tax.cents, net, -p.amount); credited < due-taxRounding && !p.tax.estimated && !charge.tax.estimated {
 		due = credited
 	}
 	return min(due, charge.openTax)

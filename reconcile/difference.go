@@ -122,7 +122,7 @@ func (p *posting) differences(shares []causeShare, credited int64) (all []Differ
 	for _, s := range shares {
 		d := Difference{Line: p.lines[0], Cause: s.cause, Cents: s.cents, Routine: max(min(routine, s.cents), 0), Quoted: p.quote.Cents, Late: p.late}
 		d.Credited = min(credited, d.Routine)
-		d.Tax = max(prorate(p.tax.cents, d.Routine-d.Credited, p.amount), 0)
+		d.Tax = max(Prorate(p.tax.cents, d.Routine-d.Credited, p.amount), 0)
 		all, credited, routine = append(all, d), credited-d.Credited, routine-d.Routine
 	}
 	return all
@@ -137,7 +137,7 @@ func (a *audit) creditRoutine(p *posting) (credited int64) {
 	for _, credit := range slices.DeleteFunc(a.spareCredits(p), func(c *posting) bool { return c.date() < p.date() }) {
 		cents := min(credit.open-credit.returnsRoutine, p.routine-credited)
 		credited, credit.returnsRoutine = credited+cents, credit.returnsRoutine+cents
-		if credit.open <= credit.returnsRoutine+prorate(p.tax.cents, cents, p.amount) && !a.decided(credit.finding.ID) {
+		if credit.open <= credit.returnsRoutine+Prorate(p.tax.cents, cents, p.amount) && !a.decided(credit.finding.ID) {
 			credit.finding.Severity = Info
 		}
 	}

@@ -66,7 +66,7 @@ func (a *audit) postDispute(c *Charge, d ChargeDispute) {
 	if l := a.labelOf[c]; l != nil {
 		f = f.naming(*l)
 	}
-	tax := max(prorate(charged.tax.cents, cents, charged.amount), 0)
+	tax := max(Prorate(charged.tax.cents, cents, charged.amount), 0)
 	a.postings = append(a.postings, &posting{
 		lines: []*Charge{c}, label: a.labelOf[c], finding: f, disputes: charged,
 		questioned: cents, questionedTax: tax, open: cents, openTax: tax,

@@ -57,17 +57,11 @@ type Invoice struct {
 	// RoundsCents is the allowed rounding difference between the stated total and the lines, in minor units.
 	RoundsCents int64
 
-	// RoundedCents is the actual rounding difference. It is in the bucket Rounding once the ledger is closed.
+	// RoundedCents is the actual rounding difference. An evaluation adds it to the bucket Rounding.
 	RoundedCents int64
 
-	// Digests has a content hash for each file with a part of the invoice. Stored is true if the whole invoice comes from
-	// an earlier run, and WithStored if any part does.
-	Digests    []int64
-	Stored     bool
-	WithStored bool
-
-	// Before is true if the invoice was stored by a run with an earlier as-of day.
-	Before bool
+	// Digests has a content hash for each file with a part of the invoice.
+	Digests []int64
 
 	// Contested is true if this version counts, but another copy of the invoice differs.
 	Contested bool

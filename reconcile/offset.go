@@ -29,10 +29,9 @@ type FixedOffsets []FixedOffset
 //
 // Credit goes first to where [Payable.Fixed] keeps it. It then goes to the invoices whose charges it settles, to others
 // whose charges were credited, and finally to the nearest open ones.
-func SettlePayables(all []*Payable) { Offsets(all) }
-
-// Offsets is [SettlePayables], and returns what each invoice gives to each other invoice.
-func Offsets(all []*Payable) []Offset {
+//
+// It returns what each invoice gives to each other invoice.
+func SettlePayables(all []*Payable) []Offset {
 	all = slices.SortedFunc(slices.Values(all), func(a, b *Payable) int {
 		return cmp.Or(cmp.Compare(a.Date, b.Date), a.compare(b.InvoiceKey))
 	})

@@ -31,7 +31,7 @@ func TestFixedOffsetsNeverMove(t *testing.T) {
 		for n := range rapid.IntRange(2, 6).Draw(t, "invoices") {
 			all = append(all, draw(n))
 		}
-		offsets, fixed := reconcile.Offsets(all), new(reconcile.FixedOffsets)
+		offsets, fixed := reconcile.SettlePayables(all), new(reconcile.FixedOffsets)
 		for _, o := range slices.Concat(offsets, offsets) { // A payment and a close rely on each.
 			*fixed = append(*fixed, reconcile.FixedOffset{From: o.From.ID(), To: o.To.ID(), Cents: o.Cents})
 		}
@@ -39,7 +39,7 @@ func TestFixedOffsetsNeverMove(t *testing.T) {
 		for _, p := range all {
 			p.Fixed, before[p] = fixed, p.CreditApplied
 		}
-		require.Equal(t, offsets, reconcile.Offsets(all), "fixing changes nothing")
+		require.Equal(t, offsets, reconcile.SettlePayables(all), "fixing changes nothing")
 		for _, p := range all {
 			require.Equal(t, before[p], p.CreditApplied)
 			p.Held = rapid.Int64Range(0, max(p.Total, 0)).Draw(t, "held later")

@@ -140,7 +140,7 @@ func (a *audit) question(l *Label, lines []*Charge, b Bucket, f Finding) *postin
 
 // question holds a part of the posting's amount, with its share of the tax.
 func (p *posting) question(cents int64) {
-	p.questioned, p.questionedTax = cents, max(prorate(p.tax.cents, cents, p.amount), 0)
+	p.questioned, p.questionedTax = cents, max(Prorate(p.tax.cents, cents, p.amount), 0)
 	p.open, p.openTax = p.questioned, p.questionedTax
 }
 

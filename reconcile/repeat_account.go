@@ -67,6 +67,6 @@ func sameOccasion(o, c *Charge, copies []*Charge, e *entry) bool {
 		return sameInvoice
 	}
 	// At the rate of the earlier invoice, this one has all its tax without the line.
-	due := prorate(o.Invoice.Tax, c.Invoice.TaxBase, o.Invoice.TaxBase)
+	due := Prorate(o.Invoice.Tax, c.Invoice.TaxBase, o.Invoice.TaxBase)
 	return magnitude(c.Invoice.Tax-c.Amount.Cents-due) <= taxRounding+c.Amount.Cents/100
 }

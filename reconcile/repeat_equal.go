@@ -140,7 +140,7 @@ func (s *subject) leaveTaxWithRepeats() (left []*Charge) {
 		taxes, base := s.taxedWith(r.lines[0])
 		firstTaxes, firstBase := s.taxedWith(r.first)
 		repeated := sum(filter(base, func(c *Charge) bool { return !s.counts(c) })).Cents
-		due := prorate(sum(firstTaxes).Cents, repeated, sum(firstBase).Cents) + taxRounding*int64(len(firstTaxes)+1)
+		due := Prorate(sum(firstTaxes).Cents, repeated, sum(firstBase).Cents) + taxRounding*int64(len(firstTaxes)+1)
 		if total := sum(filter(taxes, func(c *Charge) bool { return slices.Contains(left, c) })).Cents + sum(r.lines).Cents; repeated > 0 && total <= due {
 			left = append(left, r.lines...)
 			s.withdraw(r)

@@ -83,7 +83,7 @@ func (s *subject) repeatedPrice(e, first *entry) []*Charge {
 			continue
 		}
 		// The margin allows for rounding, and for the weekly change of the fuel rate.
-		if own := printed[i+1]; magnitude(own.Amount.Cents-prorate(fuel, c.Amount.Cents, base)) <= 1+own.Amount.Cents/20 {
+		if own := printed[i+1]; magnitude(own.Amount.Cents-Prorate(fuel, c.Amount.Cents, base)) <= 1+own.Amount.Cents/20 {
 			lines = without(lines, c, own)
 		}
 	}
@@ -125,7 +125,7 @@ func (s *subject) piecesPerNumber() int {
 	}
 	price := s.prices[0].price()
 	lines := count(price, isPaidFreight)
-	withinCost := int(prorate(int64(lines), s.label.Cost.Cents, sum(price).Cents))
+	withinCost := int(Prorate(int64(lines), s.label.Cost.Cents, sum(price).Cents))
 	return max(min(lines, withinCost, len(s.label.numbers())), 1)
 }
 

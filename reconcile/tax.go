@@ -20,10 +20,6 @@ type InvoiceSums struct {
 	// SharedSurcharge is true if the invoice bills surcharges without a tracking number, and they are what its
 	// labels' prices lack. See [SurchargeAgrees].
 	SharedSurcharge bool `json:",omitempty"`
-	// FuelRates and TaxRates are never set, and are ignored.
-	//
-	// Deprecated: No rule depends on an invoice's rates.
-	FuelRates, TaxRates int64 `json:",omitempty"`
 }
 
 // levy is the tax on a line. It is estimated if it is a share of the tax on a whole invoice.
@@ -37,7 +33,7 @@ type levy struct {
 const maxTaxPercent = 30
 
 func isLevied(tax, base int64) bool {
-	return tax == 0 || (tax < 0) == (base < 0) && magnitude(tax) <= prorate(magnitude(base), maxTaxPercent, 100)+taxRounding
+	return tax == 0 || (tax < 0) == (base < 0) && magnitude(tax) <= Prorate(magnitude(base), maxTaxPercent, 100)+taxRounding
 }
 
 // UntaxedKinds are the kinds of lines on which no tax is levied.
@@ -58,7 +54,7 @@ func (a *audit) allocateTax(lines []*Charge) {
 		}
 		tax, net := sum(taxes).Cents, sum(base).Cents
 		own, repeats := filter(taxes, func(c *Charge) bool { return slices.Contains(a.taxOnRepeats, c) }), without(base, filter(base, a.counts)...)
-		if cents, repeated := sum(own).Cents, sum(repeats).Cents; min(cents, repeated) > 0 && cents >= prorate(tax, repeated, net) {
+		if cents, repeated := sum(own).Cents, sum(repeats).Cents; min(cents, repeated) > 0 && cents >= Prorate(tax, repeated, net) {
 			a.levy(own, repeats, cents, repeated, false) // Their share could be less than the tax that was repeated with them.
 			taxes, base, tax, net = without(taxes, own...), without(base, repeats...), tax-cents, net-repeated
 		}
@@ -90,7 +86,7 @@ func (a *audit) levy(taxes, base []*Charge, tax, net int64, estimated bool) {
 	var running, allocated int64
 	for _, c := range base {
 		running += c.Amount.Cents
-		share := prorate(tax, running, net) - allocated
+		share := Prorate(tax, running, net) - allocated
 		a.tax[c], allocated = levy{share, estimated}, allocated+share
 	}
 }
@@ -107,8 +103,8 @@ func (e *entry) leviesTax() bool {
 	})
 }
 
-// prorate returns amount * part / whole, rounded half away from zero, or 0 if whole is 0.
-func prorate(amount, part, whole int64) int64 {
+// Prorate returns amount * part / whole, rounded half away from zero, or 0 if whole is 0.
+func Prorate(amount, part, whole int64) int64 {
 	if amount == 0 || part == 0 || whole == 0 {
 		return 0
 	}

@@ -209,6 +209,6 @@ func (a *audit) questionTogether(v *Version, id string, why Reason, totals []Rou
 	open := t.Cents - t.Credited
 	a.postings = append(a.postings, &posting{
 		lines: []*Charge{c}, finding: f, disputes: new(posting),
-		questioned: t.Cents, questionedTax: prorate(t.Tax, t.Cents, open), open: open, openTax: t.Tax,
+		questioned: t.Cents, questionedTax: Prorate(t.Tax, t.Cents, open), open: open, openTax: t.Tax,
 	})
 }

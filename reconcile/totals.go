@@ -43,11 +43,6 @@ func NewTotals() *Totals {
 	return &Totals{labels: make(map[labelsKey]*Sum), findings: make(map[findingsKey]*Sum)}
 }
 
-// Stand counts a label.
-func (t *Totals) Stand(s Standing) {
-	sumAt(t.labels, labelsKey{s.Label.Cost.Currency, s.State}).add(s.Label.Cost.Cents)
-}
-
 // StandAll counts labels of one currency that stand alike.
 func (t *Totals) StandAll(currency string, state LabelState, labels Sum) {
 	sumAt(t.labels, labelsKey{currency, state}).addAll(labels)

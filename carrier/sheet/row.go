@@ -196,9 +196,6 @@ func (r *Row) NeedDate(c Col, layouts ...string) invoice.Date {
 	return r.Date(c, layouts...)
 }
 
-// Slashed is [Row.Date] without layouts.
-func (r *Row) Slashed(c Col) invoice.Date { return r.Date(c) }
-
 // Currency parses an ISO 4217 code.
 func (r *Row) Currency(c Col) string {
 	value := strings.ToUpper(r.NeedText(c))

@@ -32,7 +32,7 @@ func (p plain) read(t require.TestingT, file string) *invoicetest.Kept {
 	require.NoError(t, rows.Each(&k, func(r *sheet.Row, lines []invoice.Line) []invoice.Line {
 		l := invoice.Line{InvoiceNo: r.NeedID(id), Text: r.Words(text), Amount: r.Money(amount, "USD")}
 		if p.slashed {
-			l.ShipDate = r.Slashed(day)
+			l.ShipDate = r.Date(day)
 		} else {
 			l.ShipDate = r.Date(day, "2006-01-02", "02-Jan-2006")
 		}
@@ -314,7 +314,7 @@ func readAny(file []byte) error {
 			panic(fmt.Sprintf("row %d after %d", r.No, last))
 		}
 		last = r.No
-		return append(lines, invoice.Line{InvoiceNo: r.ID(first), ShipDate: r.Slashed(first), Amount: r.Money(first, "USD")})
+		return append(lines, invoice.Line{InvoiceNo: r.ID(first), ShipDate: r.Date(first), Amount: r.Money(first, "USD")})
 	})
 	return err
 }

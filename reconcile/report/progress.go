@@ -21,9 +21,9 @@ type Progress struct {
 }
 
 type progressStep struct {
-	name, unit string
-	total      int64
-	done       atomic.Int64
+	name  string
+	total int64
+	done  atomic.Int64
 }
 
 func (s *progressStep) String() string {
@@ -31,9 +31,9 @@ func (s *progressStep) String() string {
 	case s == nil:
 		return "running"
 	case s.total > 0:
-		return fmt.Sprintf("%s (%d of %d%s)", s.name, s.done.Load(), s.total, s.unit)
+		return fmt.Sprintf("%s (%d of %d)", s.name, s.done.Load(), s.total)
 	case s.done.Load() > 0:
-		return fmt.Sprintf("%s (%d%s)", s.name, s.done.Load(), s.unit)
+		return fmt.Sprintf("%s (%d)", s.name, s.done.Load())
 	}
 	return s.name
 }
@@ -86,23 +86,16 @@ const (
 	barWidth  = 30
 )
 
-// BeginReading ends the previous step, and starts one that counts bytes with [Progress.Write].
-func (p *Progress) BeginReading(step string, bytes int64) {
-	p.begin(step, " bytes", bytes, progressbar.OptionShowBytes(true))
-}
-
 // BeginCounting ends the previous step, and starts one that counts items with [Progress.Add].
-func (p *Progress) BeginCounting(step string, things int64) {
-	p.begin(step, "", things, progressbar.OptionShowCount(), progressbar.OptionShowTotalBytes(things != UnknownTotal))
-}
-
-func (p *Progress) begin(step, unit string, total int64, shown ...progressbar.Option) {
+func (p *Progress) BeginCounting(step string, total int64) {
 	p.End()
-	p.step.Store(&progressStep{name: step, unit: unit, total: total})
+	p.step.Store(&progressStep{name: step, total: total})
 	if p.terminal == nil || total <= 0 && total != UnknownTotal {
 		return
 	}
-	p.bar = progressbar.NewOptions64(total, append(shown,
+	p.bar = progressbar.NewOptions64(total,
+		progressbar.OptionShowCount(),
+		progressbar.OptionShowTotalBytes(total != UnknownTotal),
 		progressbar.OptionSetWriter(p.terminal),
 		progressbar.OptionSetDescription(step),
 		progressbar.OptionSetWidth(barWidth),
@@ -110,7 +103,7 @@ func (p *Progress) begin(step, unit string, total int64, shown ...progressbar.Op
 		progressbar.OptionClearOnFinish(),
 		progressbar.OptionSetSpinnerChangeInterval(0),
 		progressbar.OptionSetRenderBlankState(true),
-	)...)
+	)
 }
 
 // Add counts finished items.
@@ -122,12 +115,6 @@ func (p *Progress) Add(things int) {
 		// A bar that is full, or a terminal that has gone, is no reason to stop.
 		_ = p.bar.Add(things)
 	}
-}
-
-// Write counts bytes, for use with [io.TeeReader]. It never fails.
-func (p *Progress) Write(done []byte) (int, error) {
-	p.Add(len(done))
-	return len(done), nil
 }
 
 // End ends the step, and removes its bar.

@@ -32,11 +32,8 @@ func TestProgressLogsTheCurrentStepAtEachTick(t *testing.T) {
 	p.BeginCounting("judging", 9)
 	p.Add(2)
 	require.Equal(t, "progress after 2m0s: judging (2 of 9)\n", after(120))
-	p.BeginReading("reading", 10)
-	_, _ = p.Write(make([]byte, 4))
-	require.Equal(t, "progress after 2m30s: reading (4 of 10 bytes)\n", after(150))
 	p.End()
-	require.Equal(t, "progress after 3m0s: running\n", after(180))
+	require.Equal(t, "progress after 2m30s: running\n", after(150))
 }
 
 func TestProgressLogsNothingBeforeATickOrOnATerminal(t *testing.T) {

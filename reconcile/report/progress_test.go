@@ -17,10 +17,8 @@ func TestProgressIsForTerminalsOnly(t *testing.T) {
 	var buffer bytes.Buffer
 	for _, to := range []io.Writer{file, &buffer, nil} {
 		p := NewProgress(to)
-		p.BeginReading("reading", 10)
-		n, err := p.Write(make([]byte, 10))
-		require.NoError(t, err)
-		require.Equal(t, 10, n)
+		p.BeginCounting("reading", 10)
+		p.Add(10)
 		p.End()
 	}
 	require.Zero(t, buffer.Len())
@@ -33,11 +31,9 @@ func TestProgressShowsWhatIsDoneAndGoes(t *testing.T) {
 	t.Parallel()
 	var terminal bytes.Buffer
 	p := &Progress{terminal: &terminal}
-	p.BeginReading("reading", 10)
+	p.BeginCounting("reading", 10)
 	for range 3 { // More than was announced: the file grew.
-		n, err := p.Write(make([]byte, 5))
-		require.NoError(t, err)
-		require.Equal(t, 5, n)
+		p.Add(5)
 	}
 	p.BeginCounting("judging", 0)
 	p.BeginCounting("counting", 3)

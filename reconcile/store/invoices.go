@@ -159,7 +159,7 @@ func (s *Store) settledInvoices(ctx context.Context, f InvoiceFilter) ([]Invoice
 	if err != nil {
 		return nil, settlement{}, err
 	}
-	offsets := reconcile.Offsets(payables)
+	offsets := reconcile.SettlePayables(payables)
 	for n, p := range payables {
 		i := &all[n]
 		i.PayCents, i.HoldCents, i.PaidCents, i.CreditAppliedCents, i.ToPayCents = p.Approved(), p.Held, p.Paid, p.CreditApplied, p.Owed()

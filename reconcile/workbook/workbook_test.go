@@ -36,21 +36,17 @@ func book(t *testing.T, since1904 bool, cells map[string]any) *bytes.Buffer {
 	return &b
 }
 
-func text(t *testing.T, r io.Reader) string {
+func text(t *testing.T, file *bytes.Buffer) string {
 	t.Helper()
-	rows, err := workbook.OrText(r)
+	book, err := workbook.Open(bytes.NewReader(file.Bytes()), int64(file.Len()))
+	require.NoError(t, err)
+	defer func() { require.NoError(t, book.Close()) }()
+	rows, err := book.CSV("Sheet1")
 	require.NoError(t, err)
 	content, err := io.ReadAll(rows)
 	require.NoError(t, err)
 	require.NoError(t, rows.Close())
 	return string(content)
-}
-
-func TestTextPassesThrough(t *testing.T) {
-	t.Parallel()
-	for _, s := range []string{"", "a", "a,b\n1,2\n", "PK"} {
-		require.Equal(t, s, text(t, strings.NewReader(s)))
-	}
 }
 
 func TestCellsAreWhatTheWorkbookHolds(t *testing.T) {
@@ -69,33 +65,11 @@ func TestCellsAreWhatTheWorkbookHolds(t *testing.T) {
 
 func TestRefusesAWorkbook(t *testing.T) {
 	t.Parallel()
-	two := func() *bytes.Buffer {
-		f := excelize.NewFile()
-		defer func() { require.NoError(t, f.Close()) }()
-		_, err := f.NewSheet("Other")
-		require.NoError(t, err)
-		require.NoError(t, f.SetCellValue("Sheet1", "A1", "x"))
-		require.NoError(t, f.SetCellValue("Other", "B2", "y"))
-		var b bytes.Buffer
-		require.NoError(t, f.Write(&b))
-		return &b
-	}
-	for name, tt := range map[string]struct {
-		file io.Reader
-		says string
-	}{
-		"SeveralSheets": {two(), "several sheets"},
-		"Empty":         {book(t, false, nil), "empty"},
-		"AnotherZIP":    {strings.NewReader("PK\x03\x04 and nothing of the kind"), "no workbook"},
-	} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			_, err := workbook.OrText(tt.file)
-			var refused *invoice.FileError
-			require.ErrorAs(t, err, &refused)
-			require.Contains(t, refused.Advice, tt.says)
-		})
-	}
+	file := strings.NewReader("PK\x03\x04 and nothing of the kind")
+	_, err := workbook.Open(file, file.Size())
+	var refused *invoice.FileError
+	require.ErrorAs(t, err, &refused)
+	require.Contains(t, refused.Advice, "no workbook")
 }
 
 // storedCell reads a cell whose stored value is exactly the given text.
