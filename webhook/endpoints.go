@@ -40,7 +40,7 @@ var (
 	ErrTaken = errors.New("the caller already has an enabled endpoint with this URL or topic; see \"waybill webhooks list\". For a new signing secret, rotate it")
 )
 
-// Endpoints manages all callers' endpoints. Every change is recorded in the audit log; see [outbox.WithActor].
+// Endpoints manages all callers' endpoints. Every change is recorded in the audit log; see [audit.WithActor].
 type Endpoints struct {
 	db      *pgxpool.Pool
 	keyring *Keyring

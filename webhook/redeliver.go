@@ -13,7 +13,7 @@ import (
 )
 
 // Redeliver sends an event again to one endpoint, even if it was delivered. It is recorded in the audit log;
-// see outbox.WithActor. Repeating it before the event is sent changes nothing.
+// see [audit.WithActor]. Repeating it before the event is sent changes nothing.
 func (s *Endpoints) Redeliver(ctx context.Context, id, eventID uuid.UUID) error {
 	n, err := s.redeliver(ctx, id, `event_id = $3`, eventID, func(int64) string { return "Event " + eventID.String() })
 	if err == nil && n == 0 {

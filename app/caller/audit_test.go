@@ -14,7 +14,7 @@ func TestChangesAreAudited(t *testing.T) {
 	t.Parallel()
 	pool, ctx := testdb.New(t), audit.WithActor(t.Context(), "ada")
 	keys := New(pool, time.Now)
-	key, err := keys.Create(ctx, "shop", Scopes{LabelsWrite, Admin})
+	key, err := keys.Create(ctx, "shop", Scopes{LabelsWrite, Admin}, 0)
 	require.NoError(t, err)
 	for range 2 {
 		require.NoError(t, keys.Revoke(ctx, key.ID()))
@@ -27,7 +27,7 @@ func TestChangesAreAudited(t *testing.T) {
 
 	_, err = pool.Exec(ctx, `ALTER TABLE audit_log ADD CHECK (false) NOT VALID`)
 	require.NoError(t, err)
-	_, err = keys.Create(ctx, "shop", Scopes{Admin})
+	_, err = keys.Create(ctx, "shop", Scopes{Admin}, 0)
 	require.ErrorContains(t, err, "audit log")
 	all, err := keys.List(ctx)
 	require.NoError(t, err)

@@ -64,16 +64,10 @@ func CheckName(name string) error {
 	return nil
 }
 
-// Create makes a key for a caller, who is created with the first one. Nothing but the answer ever
-// holds the key in clear. A repeat makes another key: a caller may have several, to change them
-// without a gap. The audit log records the key's id, caller and scopes; see outbox.WithActor.
-func (k *Keys) Create(ctx context.Context, callerID string, scopes Scopes) (Key, error) {
-	return k.CreateExpiring(ctx, callerID, scopes, 0)
-}
-
-// CreateExpiring is [Keys.Create] for a key that expires after lifetime, by the database's clock.
-// Zero means never.
-func (k *Keys) CreateExpiring(ctx context.Context, callerID string, scopes Scopes, lifetime time.Duration) (Key, error) {
+// Create makes a key for a caller, and creates the caller with its first key. Only the result holds the key in clear
+// text. A caller may have several keys, so that it can rotate them without a gap. The key expires after lifetime, by the
+// database's clock, or never if lifetime is 0. The audit log records the key's id, caller and scopes; see [audit.WithActor].
+func (k *Keys) Create(ctx context.Context, callerID string, scopes Scopes, lifetime time.Duration) (Key, error) {
 	if lifetime < 0 {
 		return Key{}, fmt.Errorf("the key's lifetime %s is negative", lifetime)
 	}

@@ -52,7 +52,7 @@ func TestKeys(t *testing.T) {
 	t.Run("AKeyNamesItsCallerAndScopes", func(t *testing.T) {
 		t.Parallel()
 		b := setup(t)
-		key, err := b.keys.Create(t.Context(), "fulfilment", Scopes{LabelsWrite, LabelsRead})
+		key, err := b.keys.Create(t.Context(), "fulfilment", Scopes{LabelsWrite, LabelsRead}, 0)
 		require.NoError(t, err)
 
 		who, err := b.keys.Authenticate(t.Context(), "Bearer "+key.Reveal())
@@ -69,7 +69,7 @@ func TestKeys(t *testing.T) {
 	t.Run("TheSecretIsStoredNowhere", func(t *testing.T) {
 		t.Parallel()
 		b := setup(t)
-		key, err := b.keys.Create(t.Context(), "fulfilment", Scopes{LabelsWrite})
+		key, err := b.keys.Create(t.Context(), "fulfilment", Scopes{LabelsWrite}, 0)
 		require.NoError(t, err)
 		found := testdb.Value[int](t, b.pool, `
 			SELECT count(*)
@@ -82,7 +82,7 @@ func TestKeys(t *testing.T) {
 	t.Run("EveryWrongKeyGetsTheSameAnswer", func(t *testing.T) {
 		t.Parallel()
 		b := setup(t)
-		key, err := b.keys.Create(t.Context(), "fulfilment", Scopes{LabelsWrite})
+		key, err := b.keys.Create(t.Context(), "fulfilment", Scopes{LabelsWrite}, 0)
 		require.NoError(t, err)
 		unknown, err := newKey(rand.Reader)
 		require.NoError(t, err)
@@ -103,9 +103,9 @@ func TestKeys(t *testing.T) {
 	t.Run("RevokingWorksWithinTwoSeconds", func(t *testing.T) {
 		t.Parallel()
 		b := setup(t)
-		key, err := b.keys.Create(t.Context(), "fulfilment", Scopes{LabelsWrite})
+		key, err := b.keys.Create(t.Context(), "fulfilment", Scopes{LabelsWrite}, 0)
 		require.NoError(t, err)
-		other, err := b.keys.Create(t.Context(), "fulfilment", Scopes{LabelsWrite})
+		other, err := b.keys.Create(t.Context(), "fulfilment", Scopes{LabelsWrite}, 0)
 		require.NoError(t, err)
 		_, err = b.keys.Authenticate(t.Context(), "Bearer "+key.Reveal())
 		require.NoError(t, err)
@@ -121,7 +121,7 @@ func TestKeys(t *testing.T) {
 	t.Run("RevokingTwiceKeepsTheFirstTime", func(t *testing.T) {
 		t.Parallel()
 		b := setup(t)
-		key, err := b.keys.Create(t.Context(), "fulfilment", Scopes{LabelsWrite})
+		key, err := b.keys.Create(t.Context(), "fulfilment", Scopes{LabelsWrite}, 0)
 		require.NoError(t, err)
 		require.NoError(t, b.keys.Revoke(t.Context(), key.ID()))
 		first, err := b.keys.List(t.Context())
@@ -140,7 +140,7 @@ func TestKeys(t *testing.T) {
 		b := setup(t)
 		var want []string
 		for _, callerID := range []string{"zulu", "alpha"} {
-			key, err := b.keys.Create(t.Context(), callerID, Scopes{FinanceRead})
+			key, err := b.keys.Create(t.Context(), callerID, Scopes{FinanceRead}, 0)
 			require.NoError(t, err)
 			want = append([]string{callerID + " " + key.ID()}, want...)
 		}
@@ -159,10 +159,10 @@ func TestKeys(t *testing.T) {
 		t.Parallel()
 		b := setup(t)
 		for _, name := range []string{"", "Fulfilment", "a b", "a:b", "é", fmt.Sprintf("%065d", 0)} {
-			_, err := b.keys.Create(t.Context(), name, Scopes{LabelsWrite})
+			_, err := b.keys.Create(t.Context(), name, Scopes{LabelsWrite}, 0)
 			require.ErrorContains(t, err, "a caller's name is", name)
 		}
-		_, err := b.keys.Create(t.Context(), "fulfilment", nil)
+		_, err := b.keys.Create(t.Context(), "fulfilment", nil, 0)
 		require.ErrorContains(t, err, "at least one scope")
 		infos, err := b.keys.List(t.Context())
 		require.NoError(t, err)
@@ -172,7 +172,7 @@ func TestKeys(t *testing.T) {
 	t.Run("ADatabaseThatIsAwayIsNoRefusal", func(t *testing.T) {
 		t.Parallel()
 		b := setup(t)
-		key, err := b.keys.Create(t.Context(), "fulfilment", Scopes{LabelsWrite})
+		key, err := b.keys.Create(t.Context(), "fulfilment", Scopes{LabelsWrite}, 0)
 		require.NoError(t, err)
 		b.pool.Close()
 		_, err = b.keys.Authenticate(t.Context(), "Bearer "+key.Reveal())

@@ -13,7 +13,7 @@ func TestExpiryAndLastUse(t *testing.T) {
 	t.Parallel()
 	ctx, pool, now := t.Context(), testdb.New(t), &clock{now: time.Now()}
 	keys := New(pool, now.Now)
-	key, err := keys.CreateExpiring(ctx, "shop", Scopes{Operator}, time.Hour)
+	key, err := keys.Create(ctx, "shop", Scopes{Operator}, time.Hour)
 	require.NoError(t, err)
 	use := func(key Key, want error) KeyInfo {
 		t.Helper()

@@ -33,7 +33,7 @@ func visits(v *visitor) []visit {
 	manifest := v.manifest()
 	v.makeForms()
 	endpoint, event, redelivery := v.delivery()
-	key, err := v.Keys.Create(v.t.Context(), "shop", caller.Scopes{caller.LabelsRead})
+	key, err := v.Keys.Create(v.t.Context(), "shop", caller.Scopes{caller.LabelsRead}, 0)
 	require.NoError(v.t, err)
 	id, _ := v.Sessions.SaveUpload(v.t.Context(), v.cookie.Value, markup, strings.NewReader(markup), int64(len(markup))) // Fails if signed out.
 	upload, settlement := "/uploads/"+id.String(), []string{"item", doubt + ":1", "verdict", "not_bought_try_again", "why", markup}
@@ -265,7 +265,7 @@ func TestSessionEnds(t *testing.T) {
 func TestSignInGuards(t *testing.T) {
 	t.Parallel()
 	v := setup(t, Settings{}).visitor()
-	key, err := v.Keys.Create(t.Context(), "staff", caller.AllScopes())
+	key, err := v.Keys.Create(t.Context(), "staff", caller.AllScopes(), 0)
 	require.NoError(t, err)
 	for _, next := range []string{"", "//other.test", "https://other.test/console/", `/console/../\other.test`, "/console/%2e%2e/v1"} {
 		require.Equal(t, "/console/", v.post("/sign-in", "key", key.Reveal(), "next", next).header.Get("Location"), next)

@@ -20,7 +20,7 @@ func TestChecklistFollowsTheInstallation(t *testing.T) {
 	v.sees("/", "Configure an account To do")
 
 	v.addWorker()
-	key, err := v.Keys.Create(t.Context(), "shop", caller.Scopes{caller.LabelsWrite})
+	key, err := v.Keys.Create(t.Context(), "shop", caller.Scopes{caller.LabelsWrite}, 0)
 	require.NoError(t, err)
 	v.sees("/", "Start a worker Done", "can order Done")
 	require.NoError(t, v.Keys.Revoke(t.Context(), key.ID()))

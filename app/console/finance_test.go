@@ -110,7 +110,7 @@ func (f *fixture) financeRecords() financePaths {
 	v.does(path, "amount", "2.00", "reference", markup, "why", markup)
 	_, _, err := f.Books.Close(f.t.Context(), lastMonth(), books.Signature{Actor: markup, Why: markup}, nil)
 	require.NoError(f.t, err)
-	require.NoError(f.t, store.New(f.Books.DB).LogReport(f.t.Context(), store.Run{Carrier: "sim", AsOf: today()}, []byte("<p>Report")))
+	require.NoError(f.t, store.New(f.Books.DB).LogRun(f.t.Context(), store.Run{Carrier: "sim", AsOf: today()}, []byte("<p>Report"), nil))
 	file := v.file("A1.csv")
 	f.exec(`UPDATE invoice_files SET name = $1`, markup)
 	return financePaths{path, file, "/months/" + lastMonth().String()}
@@ -401,7 +401,7 @@ func TestRunReports(t *testing.T) {
 	t.Parallel()
 	v := setup(t, Settings{}).signIn(caller.FinanceRead)
 	for _, page := range []string{"first", "second", ""} {
-		require.NoError(t, store.New(v.Books.DB).LogReport(t.Context(), store.Run{Carrier: "sim", AsOf: today()}, []byte(page)))
+		require.NoError(t, store.New(v.Books.DB).LogRun(t.Context(), store.Run{Carrier: "sim", AsOf: today()}, []byte(page), nil))
 	}
 	require.Equal(t, 2, strings.Count(v.sees("/runs", "Not stored").body, "/report.html"))
 	report := v.get("/runs/1/report.html")

@@ -84,7 +84,7 @@ func (c *Console) createKey(r *request) (secret, error) {
 			return secret{}, invalid("Enter the lifetime as 1 to %d days, or leave it empty for a key that never expires.", maxKeyDays)
 		}
 	}
-	key, err := c.Keys.CreateExpiring(r.Context(), name, scopes, time.Duration(days)*24*time.Hour)
+	key, err := c.Keys.Create(r.Context(), name, scopes, time.Duration(days)*24*time.Hour)
 	if err != nil {
 		return secret{}, err
 	}

@@ -121,7 +121,7 @@ func (c *Console) journal(r *request, revision int) (books.Journal, error) {
 	if err != nil {
 		return books.Journal{}, errNotFound
 	}
-	return c.Books.Revision(r.Context(), month, revision)
+	return c.Books.Journal(r.Context(), month, revision)
 }
 
 func (c *Console) showMonth(r *request) error {

@@ -81,7 +81,7 @@ func TestEveryLinkOfAReportWorks(t *testing.T) {
 	}
 
 	later := func(carrierName string) {
-		require.NoError(t, store.New(v.Books.DB).LogReportFiles(t.Context(), store.Run{Carrier: carrierName, AsOf: today()}, []byte("x"), map[string][]byte{"x": nil}))
+		require.NoError(t, store.New(v.Books.DB).LogRun(t.Context(), store.Run{Carrier: carrierName, AsOf: today()}, []byte("x"), map[string][]byte{"x": nil}))
 	}
 	later("backup")
 	for range store.RunsWithFiles - 1 {

@@ -199,7 +199,7 @@ func (f *fixture) visitor() *visitor {
 // signIn returns a signed-out visitor if the key is refused.
 func (f *fixture) signIn(scopes ...caller.Scope) *visitor {
 	f.t.Helper()
-	key, err := f.Keys.Create(f.t.Context(), "staff", scopes)
+	key, err := f.Keys.Create(f.t.Context(), "staff", scopes, 0)
 	require.NoError(f.t, err)
 	v := f.visitor()
 	for _, cookie := range v.post("/sign-in", "key", key.Reveal()).cookies {

@@ -113,7 +113,7 @@ func (r *rig) dial(options ...grpc.DialOption) *grpc.ClientConn {
 }
 
 func (r *rig) newKey(callerID string, scopes ...caller.Scope) string {
-	key, err := r.core.Keys.Create(r.t.Context(), callerID, scopes)
+	key, err := r.core.Keys.Create(r.t.Context(), callerID, scopes, 0)
 	require.NoError(r.t, err)
 	return key.Reveal()
 }

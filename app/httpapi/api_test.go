@@ -160,7 +160,7 @@ func loadCatalog(t *testing.T, text string) *catalog.Catalog {
 
 func (b *testBundle) newKey(t *testing.T, callerID string, scopes ...caller.Scope) string {
 	t.Helper()
-	key, err := b.api.core.Keys.Create(context.Background(), callerID, scopes)
+	key, err := b.api.core.Keys.Create(context.Background(), callerID, scopes, 0)
 	require.NoError(t, err)
 	return key.Reveal()
 }

@@ -213,9 +213,9 @@ func TestFinanceRuns(t *testing.T) {
 	b := setupFinance(t)
 	log := store.New(b.pool)
 	for _, page := range []string{"<p>first", "<p>second"} {
-		require.NoError(t, log.LogReport(t.Context(), store.Run{Carrier: "sim", AsOf: 20543, ExitStatus: 1, ToReview: 3}, []byte(page)))
+		require.NoError(t, log.LogRun(t.Context(), store.Run{Carrier: "sim", AsOf: 20543, ExitStatus: 1, ToReview: 3}, []byte(page), nil))
 	}
-	require.NoError(t, log.LogRun(t.Context(), store.Run{Carrier: "ups", AsOf: 20543, ExitStatus: 4, Error: "no files"}))
+	require.NoError(t, log.LogRun(t.Context(), store.Run{Carrier: "ups", AsOf: 20543, ExitStatus: 4, Error: "no files"}, nil, nil))
 	b.get(t, runsPath+"?carrier=ups").requireJSON(t, http.StatusOK,
 		`{"runs": [{"as_of": "2026-03-31", "exit_status": 4, "error": "no files", "report": null}]}`)
 	var pages []string

@@ -127,7 +127,7 @@ func (a *api) readJournal(w http.ResponseWriter, r *request, q *params) (j books
 	if q.err != nil || err != nil {
 		return j, cmp.Or(q.err, financeError(err))
 	}
-	switch j, err = a.books.Revision(r.Context(), month, revision); {
+	switch j, err = a.books.Journal(r.Context(), month, revision); {
 	case !errors.Is(err, store.ErrNotFound), revision != 0:
 		return j, financeError(err)
 	case !preview:
@@ -170,7 +170,7 @@ func (a *api) closeMonth(w http.ResponseWriter, r *request) error {
 		confirm = books.AsPreviewed(*body.Digest)
 	}
 	status := http.StatusOK
-	j, err := a.books.Journal(r.Context(), month)
+	j, err := a.books.Journal(r.Context(), month, 0)
 	if errors.Is(err, store.ErrNotFound) {
 		err = a.evaluateChange(w, r, func(ctx context.Context) (err error) {
 			var changed bool

@@ -23,7 +23,7 @@ import (
 func TestRoutesByScope(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	revoked, err := b.api.core.Keys.Create(t.Context(), "fulfilment", caller.AllScopes())
+	revoked, err := b.api.core.Keys.Create(t.Context(), "fulfilment", caller.AllScopes(), 0)
 	require.NoError(t, err)
 	require.NoError(t, b.api.core.Keys.Revoke(t.Context(), revoked.ID()))
 
@@ -350,7 +350,7 @@ func TestRevokedKeyStopsWithinSeconds(t *testing.T) {
 	var offset time.Duration
 	b := setup(t)
 	b.api.core.Keys = caller.New(b.pool, func() time.Time { return time.Now().Add(offset) })
-	key, err := b.api.core.Keys.Create(t.Context(), "fulfilment", caller.Scopes{caller.LabelsRead})
+	key, err := b.api.core.Keys.Create(t.Context(), "fulfilment", caller.Scopes{caller.LabelsRead}, 0)
 	require.NoError(t, err)
 	path := labelsPath + "?order_id=1"
 	require.Equal(t, http.StatusOK, b.get(t, path, as(key.Reveal())).status)

@@ -36,7 +36,7 @@ func (b Books) prepare(ctx context.Context, month Month, mustHaveEnded bool) (j 
 	case err != nil:
 		return j, latest, err
 	case includes(closed, month):
-		j, err = b.Journal(ctx, month)
+		j, err = b.Journal(ctx, month, 0)
 		return j, latest, err
 	case month < latest.Month:
 		return j, latest, conflict("%s is in the opening balances of %s, the first closed month; to close it separately, first reopen every closed month",
@@ -115,7 +115,7 @@ func (b Books) Close(ctx context.Context, month Month, by Signature, confirm fun
 	if err != nil {
 		return Journal{}, false, err
 	}
-	j, err = b.Journal(ctx, month)
+	j, err = b.Journal(ctx, month, 0)
 	return j, changed, err
 }
 

@@ -57,7 +57,7 @@ func (l InvoiceList) WarningsFor(i store.Invoice) []Warning {
 // Invoices returns a page of the invoices that match.
 func (b Books) Invoices(ctx context.Context, f store.InvoiceFilter) (list InvoiceList, err error) {
 	if list.Caveats, err = b.prepareList(ctx, &f); err == nil {
-		list.Page, list.Totals, err = store.New(b.DB).InvoicesWithTotals(ctx, f)
+		list.Page, list.Totals, err = store.New(b.DB).Invoices(ctx, f)
 	}
 	return list, err
 }

@@ -98,14 +98,9 @@ func (b Books) closes(ctx context.Context, where string, args ...any) ([]ClosedM
 	})
 }
 
-// Journal returns the frozen journal of a closed month.
-func (b Books) Journal(ctx context.Context, month Month) (Journal, error) {
-	return b.Revision(ctx, month, 0)
-}
-
-// Revision returns the journal of one close of a month, even if the month was reopened since. That journal
+// Journal returns the frozen journal of one close of a month, even if the month was reopened since. That journal
 // never changes. Revision 0 means the close that is in force.
-func (b Books) Revision(ctx context.Context, month Month, revision int) (Journal, error) {
+func (b Books) Journal(ctx context.Context, month Month, revision int) (Journal, error) {
 	found, err := b.closes(ctx, `c.month = `+day("$1")+` AND (c.revision = $2::bigint OR $2 = 0 AND r.month IS NULL)`, int32(month), revision)
 	switch {
 	case err != nil:

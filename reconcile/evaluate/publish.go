@@ -48,5 +48,5 @@ func (s *Session) Publish(ctx context.Context, r Request, out *report.Report) (O
 	if err != nil {
 		run.ExitStatus, run.Error = ExitFailed, err.Error()
 	}
-	return outcome, cmp.Or(err, s.LogReportFiles(ctx, run, out.Page(), out.Files()))
+	return outcome, cmp.Or(err, s.LogRun(ctx, run, out.Page(), out.Files()))
 }

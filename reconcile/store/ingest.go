@@ -63,7 +63,7 @@ const diskFull = "53100"
 
 // Ingest stores each file of an input, whole or not at all. It is idempotent. Reading the same bytes
 // with other options supersedes the earlier reading, unless the new one fails on more rows. Each new
-// reading is recorded in the audit log; see outbox.WithActor. A file with remembered headings is read with their
+// reading is recorded in the audit log; see [audit.WithActor]. A file with remembered headings is read with their
 // column map; see [Store.Recall].
 func (s *Store) Ingest(ctx context.Context, in Ingestion) ([]File, error) {
 	mapping, err := s.LastMapping(ctx)

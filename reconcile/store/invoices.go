@@ -173,14 +173,8 @@ func (f InvoiceFilter) matches(i Invoice) bool {
 		i.Date >= f.From && i.Date <= cmp.Or(f.To, i.Date) && (!f.Open || i.ToPayCents != 0 || i.HoldCents != 0)
 }
 
-// Invoices returns one page of invoices, newest first.
-func (s *Store) Invoices(ctx context.Context, f InvoiceFilter) (Page[Invoice], error) {
-	page, _, err := s.InvoicesWithTotals(ctx, f)
-	return page, err
-}
-
-// InvoicesWithTotals is [Store.Invoices] with the totals of all pages, by currency.
-func (s *Store) InvoicesWithTotals(ctx context.Context, f InvoiceFilter) (Page[Invoice], []InvoiceTotal, error) {
+// Invoices returns one page of invoices, newest first, and the totals of all pages, by currency.
+func (s *Store) Invoices(ctx context.Context, f InvoiceFilter) (Page[Invoice], []InvoiceTotal, error) {
 	after, err := f.after("invoices")
 	if err != nil {
 		return Page[Invoice]{}, nil, err

@@ -28,7 +28,7 @@ func TestInvoicesOfOneDateAreNewestFirstAcrossPages(t *testing.T) {
 		}
 		paging := store.Paging{Limit: rapid.IntRange(1, 10).Draw(rt, "limit")}
 		for range want {
-			page, err := r.Invoices(t.Context(), store.InvoiceFilter{Paging: paging})
+			page, _, err := r.Invoices(t.Context(), store.InvoiceFilter{Paging: paging})
 			require.NoError(rt, err)
 			for _, i := range page.Items {
 				got = append(got, i.InvoiceNo)

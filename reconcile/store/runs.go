@@ -32,17 +32,9 @@ type Run struct {
 	HasReport bool
 }
 
-// LogRun appends to the run history. The database sets ID and FinishedAt.
-func (s *Store) LogRun(ctx context.Context, r Run) error { return s.LogReport(ctx, r, nil) }
-
-// LogReport is [Store.LogRun] for a run that has an HTML report.
-func (s *Store) LogReport(ctx context.Context, r Run, page []byte) error {
-	return s.LogReportFiles(ctx, r, page, nil)
-}
-
-// LogReportFiles is [Store.LogReport] with the files that the report links to, by name. It deletes the files of the
-// carrier's runs that are no longer among the latest [RunsWithFiles].
-func (s *Store) LogReportFiles(ctx context.Context, r Run, page []byte, files map[string][]byte) error {
+// LogRun appends to the run history. The database sets ID and FinishedAt. The HTML report and the files that it links to,
+// by name, may be nil. LogRun deletes the files of the carrier's runs that are no longer among the latest [RunsWithFiles].
+func (s *Store) LogRun(ctx context.Context, r Run, page []byte, files map[string][]byte) error {
 	archive, err := packFiles(files)
 	if err != nil {
 		return fmt.Errorf("compressing the report's files: %w", err)

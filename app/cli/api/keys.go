@@ -20,7 +20,7 @@ func (c createKeyCommand) Run(p *command.Process) error {
 		if c.ExpiresIn != nil {
 			lifetime = *c.ExpiresIn
 		}
-		key, err := keys.CreateExpiring(ctx, c.Caller, scopes, lifetime)
+		key, err := keys.Create(ctx, c.Caller, scopes, lifetime)
 		if err != nil {
 			return err
 		}

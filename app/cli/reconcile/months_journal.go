@@ -35,7 +35,7 @@ func (c *journalCommand) Run(p *command.Process, x *exit) error {
 			b.Full = c.Full
 			journal, err = withProgress(p, b).Preview(p.Ctx, month)
 		default:
-			journal, err = b.Revision(p.Ctx, month, c.Revision)
+			journal, err = b.Journal(p.Ctx, month, c.Revision)
 		}
 		if err != nil {
 			return err

@@ -114,7 +114,7 @@ func TestPayingInFullDoesNotLowerTheNextInvoice(t *testing.T) {
 			b.must(pay(b, "I1", "140.00")...)
 			b.refuses(pay(b, "I1", "40.00"), "has 0.00 USD left to pay, not")
 			require.Equal(t, []string{"0.00 100.00 open", "40.00 0.00 held"}, b.columns(b.must("invoices"), "held", "to_pay", "status"))
-			_, totals, err := store.New(b.pool).InvoicesWithTotals(t.Context(), store.InvoiceFilter{})
+			_, totals, err := store.New(b.pool).Invoices(t.Context(), store.InvoiceFilter{})
 			require.NoError(t, err)
 			require.EqualValues(t, 10000, totals[0].ToPayCents)
 			b.run()

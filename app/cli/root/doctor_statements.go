@@ -66,7 +66,7 @@ func listInvoices(ctx context.Context, config *pgxpool.Config) error {
 	}
 	defer pool.Close()
 	// No invoice has this account, so the query is quick however many invoices there are.
-	_, err = store.New(pool).Invoices(ctx, store.InvoiceFilter{Carrier: "waybill doctor"})
+	_, _, err = store.New(pool).Invoices(ctx, store.InvoiceFilter{Carrier: "waybill doctor"})
 	return err
 }
 

@@ -194,7 +194,7 @@ func (c *initCommand) createFirstKey(p *command.Process, keys *caller.Keys) erro
 	} else if err != nil {
 		return err
 	}
-	key, err := keys.Create(audit.Flags{}.Context(p.Ctx), "admin", caller.AllScopes())
+	key, err := keys.Create(audit.Flags{}.Context(p.Ctx), "admin", caller.AllScopes(), 0)
 	if err != nil {
 		return errors.Join(fmt.Errorf("creating an API key: %w", err), file.Close(), os.Remove(path))
 	}
