@@ -6,7 +6,6 @@
 package dhl
 
 import (
-	"cmp"
 	"fmt"
 	"io"
 	"strings"
@@ -92,9 +91,8 @@ func (Express) Read(r io.Reader, sink invoice.Sink) error {
 	if err := h.Check(); err != nil {
 		return err
 	}
-	if err := cmp.Or(rows.LearnMoney(c.amounts()...), rows.LearnDays(c.invoiceDate, c.shipmentDate)); err != nil {
-		return err
-	}
+	rows.LearnMoney(c.amounts()...)
+	rows.LearnDays(c.invoiceDate, c.shipmentDate)
 	b := book{columns: c, bills: map[billKey]*bill{}}
 	if err := rows.Each(sink, b.read); err != nil {
 		return err

@@ -61,9 +61,8 @@ func readReport(r io.Reader, sink invoice.Sink, columns func(*sheet.Header) (rea
 	if err := h.Check(); err != nil {
 		return err
 	}
-	if err := cmp.Or(rows.LearnMoney(amounts...), rows.LearnDays(date)); err != nil {
-		return err
-	}
+	rows.LearnMoney(amounts...)
+	rows.LearnDays(date)
 	return rows.Each(sink, read)
 }
 

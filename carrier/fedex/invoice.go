@@ -129,9 +129,8 @@ func readBilling(r io.Reader, sink invoice.Sink, columns func(*sheet.Header) bil
 		}
 	}
 	rows.UsualDateOrder(b.dateOrder)
-	if err := cmp.Or(rows.LearnMoney(b.amounts()...), rows.LearnDays(b.invoiceDate, b.shipDate)); err != nil {
-		return err
-	}
+	rows.LearnMoney(b.amounts()...)
+	rows.LearnDays(b.invoiceDate, b.shipDate)
 	return rows.Each(sink, b.read)
 }
 

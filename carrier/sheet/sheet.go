@@ -62,17 +62,11 @@ func (s *Rows) Pad(atLeast int) { s.atLeast = atLeast }
 func (s *Rows) Sign(sign string) { s.sign = sign }
 
 // LearnMoney names the columns that decide the decimal mark. Call it before [Rows.Each].
-func (s *Rows) LearnMoney(columns ...Col) error {
-	s.amounts = append(s.amounts, columns...)
-	return nil
-}
+func (s *Rows) LearnMoney(columns ...Col) { s.amounts = append(s.amounts, columns...) }
 
 // LearnDays names the columns that decide the date order: the invoice date, then the ship date if
 // there is one. Call it before [Rows.Each].
-func (s *Rows) LearnDays(columns ...Col) error {
-	s.dates = append(s.dates, columns...)
-	return nil
-}
+func (s *Rows) LearnDays(columns ...Col) { s.dates = append(s.dates, columns...) }
 
 // Learn passes each row of the first pass to learn, which may read its text but not its amounts or dates. Call it
 // before [Rows.Each].

@@ -27,8 +27,8 @@ func (p plain) read(t require.TestingT, file string) *invoicetest.Kept {
 	require.NoError(t, err)
 	id, day, text, amount := h.Need("id"), h.Optional("day"), h.Optional("text"), h.Optional("amount")
 	require.NoError(t, h.Check())
-	require.NoError(t, rows.LearnMoney(amount))
-	require.NoError(t, rows.LearnDays(day))
+	rows.LearnMoney(amount)
+	rows.LearnDays(day)
 	require.NoError(t, rows.Each(&k, func(r *sheet.Row, lines []invoice.Line) []invoice.Line {
 		l := invoice.Line{InvoiceNo: r.NeedID(id), Text: r.Words(text), Amount: r.Money(amount, "USD")}
 		if p.slashed {
@@ -304,9 +304,8 @@ func readAny(file []byte) error {
 		return err
 	}
 	first := sheet.At(1, "first")
-	if err := errors.Join(rows.LearnMoney(first), rows.LearnDays(first)); err != nil {
-		return err
-	}
+	rows.LearnMoney(first)
+	rows.LearnDays(first)
 	last := 0
 	var k invoicetest.Kept
 	err = rows.Each(&k, func(r *sheet.Row, lines []invoice.Line) []invoice.Line {

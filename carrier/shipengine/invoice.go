@@ -31,9 +31,11 @@ func (Adjustments) Read(r io.Reader, sink invoice.Sink) error {
 	id, adjustment := h.Need("TransactionID"), h.Optional("AdjustmentID")
 	amount, date := h.Need("AdjustmentAmount"), h.Need("AdjustmentDate")
 	tracking, reason := h.Need("TrackingNumber", "ActualTrackingNumber"), h.Optional("ReasonCode")
-	if err := cmp.Or(h.Check(), rows.LearnMoney(amount), rows.LearnDays(date)); err != nil {
+	if err := h.Check(); err != nil {
 		return err
 	}
+	rows.LearnMoney(amount)
+	rows.LearnDays(date)
 	return rows.Each(sink, func(row *sheet.Row, lines []invoice.Line) []invoice.Line {
 		day, kind := row.NeedDate(date), invoice.TaxKind(row.Words(reason))
 		if kind == invoice.Unknown {

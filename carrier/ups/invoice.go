@@ -42,12 +42,8 @@ func (BillingData) Read(r io.Reader, sink invoice.Sink) error {
 		rows.UsualDateOrder(sheet.MonthFirst)
 	}
 	rows.Pad(leastFields)
-	if err := rows.LearnMoney(invoiceAmount, netAmount); err != nil {
-		return err
-	}
-	if err := rows.LearnDays(invoiceDate, transactionDate); err != nil {
-		return err
-	}
+	rows.LearnMoney(invoiceAmount, netAmount)
+	rows.LearnDays(invoiceDate, transactionDate)
 	return rows.Each(sink, make(nameKinds).readRow)
 }
 

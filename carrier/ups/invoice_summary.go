@@ -55,9 +55,11 @@ func readSummary(rows *sheet.Rows, sink invoice.Sink) error {
 		references: []sheet.Col{h.Optional("Reference No.1"), h.Optional("Reference No.2"), h.Optional("Reference No.3")},
 	}
 	rows.UsualDateOrder(sheet.MonthFirst)
-	if err := cmp.Or(h.Check(), rows.LearnMoney(c.due, c.charge, c.incentive), rows.LearnDays(c.date, c.pickup)); err != nil {
+	if err := h.Check(); err != nil {
 		return err
 	}
+	rows.LearnMoney(c.due, c.charge, c.incentive)
+	rows.LearnDays(c.date, c.pickup)
 	rows.Learn(c.learnTotal)
 	return rows.Each(sink, c.read)
 }

@@ -1,7 +1,6 @@
 package usps
 
 import (
-	"cmp"
 	"io"
 	"strings"
 
@@ -62,9 +61,8 @@ func (Transactions) Read(r io.Reader, sink invoice.Sink) error {
 	}
 	rows.Sign("$")
 	rows.UsualDateOrder(sheet.MonthFirst)
-	if err := cmp.Or(rows.LearnMoney(t.amount, t.postage), rows.LearnDays(t.date)); err != nil {
-		return err
-	}
+	rows.LearnMoney(t.amount, t.postage)
+	rows.LearnDays(t.date)
 	return rows.Each(sink, t.read)
 }
 

@@ -66,9 +66,11 @@ func (pr *paymentReader) read(t *sheet.Table) error {
 		// Otherwise an exported 1.500 KWD would be ambiguous. The checksum catches a wrong reading.
 		t.DecimalMark = cmp.Or(t.DecimalMark, sheet.Point)
 	}
-	if err := cmp.Or(h.Check(), rows.LearnMoney(pr.amount), rows.LearnDays(pr.date)); err != nil {
+	if err := h.Check(); err != nil {
 		return err
 	}
+	rows.LearnMoney(pr.amount)
+	rows.LearnDays(pr.date)
 	err = rows.Each(pr, func(r *sheet.Row, lines []invoice.Line) []invoice.Line {
 		if row := pr.row(r); !r.Rejected() {
 			pr.result.Rows = append(pr.result.Rows, row)

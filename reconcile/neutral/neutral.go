@@ -7,7 +7,6 @@
 package neutral
 
 import (
-	"cmp"
 	"io"
 
 	"waybill/carrier/invoice"
@@ -49,8 +48,7 @@ func read(r io.Reader, sink invoice.Sink, m Map) error {
 	for _, f := range c.further {
 		amounts = append(amounts, f.Col)
 	}
-	if err := cmp.Or(rows.LearnMoney(amounts...), rows.LearnDays(c.invoiceDate, c.shipDate)); err != nil {
-		return err
-	}
+	rows.LearnMoney(amounts...)
+	rows.LearnDays(c.invoiceDate, c.shipDate)
 	return rows.Each(sink, c.read)
 }

@@ -92,9 +92,7 @@ func read(content []byte, currency string) (*File, error) {
 	if r.layout, r.file.Columns, err = newLayout(headings); err != nil {
 		return nil, err
 	}
-	if err := rows.LearnMoney(r.cost); err != nil {
-		return nil, err
-	}
+	rows.LearnMoney(r.cost)
 	return r.file, rows.Each(&r, r.read)
 }
 
