@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"waybill/carrier/invoice"
-	"waybill/reconcile/internal/breakdown"
 )
 
 // Difference is what one invoice bills a parcel or an account beyond the quote, for one cause. Amounts are in minor units.
@@ -78,7 +77,7 @@ func (p *posting) describeParts() {
 	if p.questioned == 0 || p.finding.Kind == SmallDifferences {
 		return
 	}
-	var parts breakdown.Parts
+	var parts Parts
 	shares := []causeShare{{p.finding.CauseOrKind(), p.questioned, p.lines[0]}}
 	if p.disputes == nil {
 		shares = p.itemise()
@@ -89,7 +88,7 @@ func (p *posting) describeParts() {
 		if classOf(s.line.Line) == classCustoms {
 			s.cause = Cause(TaxOrDuty)
 		}
-		parts = append(parts, breakdown.Part{Cause: string(s.cause), Text: cmp.Or(s.line.Text, string(s.line.Kind)), Cents: s.cents})
+		parts = append(parts, Part{Cause: string(s.cause), Text: cmp.Or(s.line.Text, string(s.line.Kind)), Cents: s.cents})
 	}
 	if len(parts) > 1 || len(parts) == 1 && parts[0].Cause != string(p.finding.CauseOrKind()) {
 		p.finding.Parts = &parts

@@ -11,7 +11,6 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/invoice"
-	"waybill/reconcile/internal/breakdown"
 )
 
 // Kind names what a finding is about. The names are part of the output's schema.
@@ -190,7 +189,7 @@ type Finding struct {
 	// GroupKey is the [Group.TrackingNo] of the group that produced the finding, or is empty.
 	GroupKey string
 	// Parts divides the amount in question, for Waybill's own reports. It is nil if Cause and Text describe all of it.
-	Parts *breakdown.Parts
+	Parts *Parts
 }
 
 // Order returns the order id as text, or "" if the finding has none.

@@ -7,7 +7,6 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/invoice"
-	"waybill/reconcile/internal/breakdown"
 )
 
 // The reasons of a [SmallDifferences] finding.
@@ -201,9 +200,9 @@ func (a *audit) questionTogether(v *Version, id string, why Reason, totals []Rou
 	f := aboutLine(SmallDifferences, Warning, why, *c).nothingExpected()
 	f.ID, f.Cause, f.Parcels = id, t.Cause, t.Count
 	if len(totals) > 1 {
-		f.Parts = new(breakdown.Parts)
+		f.Parts = new(Parts)
 		for _, part := range totals {
-			*f.Parts = append(*f.Parts, breakdown.Part{Cause: string(part.Cause), Cents: part.Cents - part.Credited})
+			*f.Parts = append(*f.Parts, Part{Cause: string(part.Cause), Cents: part.Cents - part.Credited})
 		}
 	}
 	open := t.Cents - t.Credited

@@ -16,7 +16,6 @@ import (
 	"waybill/reconcile"
 	"waybill/reconcile/evaluate"
 	"waybill/reconcile/internal/notify"
-	"waybill/reconcile/internal/payment"
 	"waybill/reconcile/report"
 	"waybill/reconcile/store"
 )
@@ -55,7 +54,7 @@ type CarrierSummary struct {
 	Report    string           `json:"report"`
 	// Groups are the findings that need review. One decision can cover a whole group.
 	Groups []store.GroupTally `json:"groups"`
-	payment.Summary
+	report.Payment
 
 	findings, remedies []string
 }
@@ -98,7 +97,7 @@ func (s *Summary) addCarrier(name, dir string, out *report.Report, outcome evalu
 	s.ExitStatus = max(s.ExitStatus, out.Result().ExitStatus())
 	s.Carriers = append(s.Carriers, CarrierSummary{
 		Name: name, ExitStatus: out.Result().ExitStatus(), ToReview: out.ToReview(), OpenCents: make(map[string]int64),
-		Report: filepath.Join(dir, report.PageName), findings: lines, remedies: remedies(out.InputProblems()), Summary: out.Payment(),
+		Report: filepath.Join(dir, report.PageName), findings: lines, remedies: remedies(out.InputProblems()), Payment: out.Payment(),
 	})
 }
 

@@ -21,7 +21,6 @@ import (
 	"waybill/carrier/invoice"
 	"waybill/reconcile"
 	"waybill/reconcile/books/caveat"
-	"waybill/reconcile/internal/payment"
 )
 
 // Parameters are the settings of a run. The report includes them, so that it can be reproduced.
@@ -163,11 +162,26 @@ func (r *Report) Result() Result { return r.tally.result() }
 // InputProblems returns the kinds of the findings that make the result [Distrusted], sorted.
 func (r *Report) InputProblems() []reconcile.Kind { return r.tally.inputProblems() }
 
+// Payment says what to pay, and why that may be wrong. The nightly summary repeats it.
+type Payment struct {
+	Totals   []PaymentTotal   `json:"totals"`
+	Warnings []caveat.Warning `json:"warnings"`
+}
+
+// PaymentTotal has the amounts of one currency, in minor units.
+type PaymentTotal struct {
+	Currency    string `json:"currency"`
+	ToPay       int64  `json:"to_pay_cents"`
+	Withheld    int64  `json:"hold_cents"`
+	Accrued     int64  `json:"accrued_cents"`
+	AboveQuotes int64  `json:"approved_above_quotes_cents"`
+}
+
 // Payment returns the amounts to pay and their warnings, after Publish.
-func (r *Report) Payment() payment.Summary {
-	s := payment.Summary{Warnings: r.published.Warnings}
+func (r *Report) Payment() Payment {
+	s := Payment{Warnings: r.published.Warnings}
 	for _, t := range r.published.Totals {
-		s.Totals = append(s.Totals, payment.Total{
+		s.Totals = append(s.Totals, PaymentTotal{
 			Currency: t.Currency, ToPay: t.ToPay.Minor, Withheld: t.Held.Minor, Accrued: t.Accrued.Minor, AboveQuotes: t.AboveQuotes.Minor,
 		})
 	}

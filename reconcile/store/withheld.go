@@ -7,7 +7,6 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/reconcile"
-	"waybill/reconcile/internal/breakdown"
 )
 
 // withWithheld divides what findings withhold from an invoice's lines among its causes.
@@ -23,7 +22,7 @@ func (s *Store) withWithheld(ctx context.Context, i Invoice, causes []reconcile.
 		WHERE carrier = $1 AND reconcile_key(invoice_no) = reconcile_key($2) AND reconcile_key(account) = reconcile_key($3)
 			AND currency = $4 AND hold_cents > 0 AND hold_cents < $5 AND state IN ('new', 'open', 'disputed', 'credited')
 		GROUP BY 1`, i.Carrier, i.InvoiceNo, i.Account, i.Currency, int64(reconcile.HoldAll))
-	var parts breakdown.Parts
+	var parts reconcile.Parts
 	var net, tax int64
 	_, err := pgx.ForEachRow(rows, []any{&parts, &net, &tax}, func() error {
 		add(string(reconcile.TaxOrDuty), tax)

@@ -1,5 +1,4 @@
-// Package breakdown divides the amount of a finding among the charges that it includes.
-package breakdown
+package reconcile
 
 // Part is one charge of a finding, or one cause of a finding about many parcels. It is stored as JSON.
 type Part struct {
