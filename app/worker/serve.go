@@ -79,7 +79,7 @@ func (s Settings) Run(p *command.Process) (err error) {
 	if w.keyring, err = webhook.ParseKeyring(p.Getenv(webhook.KeysVariable)); err != nil {
 		return err
 	}
-	if _, err = s.Storage.Objects(p.Getenv); err != nil {
+	if err = s.Storage.Check(p.Getenv); err != nil {
 		return err
 	}
 	if w.kafka, err = s.Kafka.Open(p.Getenv); err != nil {

@@ -11,7 +11,7 @@ import (
 	"waybill/internal/kafka"
 	"waybill/internal/service"
 	"waybill/storage/archive/archiver"
-	"waybill/storage/document/s3"
+	"waybill/storage/document"
 )
 
 // Settings configures a worker. Every setting is a flag and an environment variable.
@@ -21,7 +21,7 @@ type Settings struct {
 	service.Retention `embed:""`
 	service.Startup   `embed:""`
 	Durability        durable.Settings  `embed:""`
-	Storage           s3.Settings       `embed:""`
+	Storage           document.Settings `embed:""`
 	Kafka             kafka.Settings    `embed:""`
 	History           archiver.Settings `embed:""`
 

@@ -84,9 +84,6 @@ func Open(rawURL string, getenv func(string) string) (*Bucket, error) {
 	return &Bucket{client: &minio.Core{Client: client}, name: name, prefix: prefix, url: rawURL, getenv: getenv, wait: loop.Sleep}, nil
 }
 
-// Source returns the arguments that opened the bucket.
-func (b *Bucket) Source() (rawURL string, getenv func(string) string) { return b.url, b.getenv }
-
 // Put returns nil only when the object is durable and the server has verified its checksum. If the credentials
 // may not write, the error matches [fs.ErrPermission].
 func (b *Bucket) Put(ctx context.Context, key string, content []byte) error {

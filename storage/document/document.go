@@ -39,8 +39,8 @@ var (
 
 // ObjectStore is a bucket, or a prefix in one, that a single Waybill database uses exclusively.
 //
-// A database must prove that it owns a store from package s3 before it uploads or deletes. For any other
-// implementation, the caller must ensure that no copy of the database is given the same store.
+// The programs use [objectstore.Stores], which proves that the database owns a store before it uploads or deletes.
+// Only tests use other implementations, which need no such proof.
 type ObjectStore interface {
 	// Put returns nil only when the object is durable and the server has verified its checksum.
 	Put(ctx context.Context, key string, content []byte) error
@@ -103,24 +103,15 @@ type Store struct {
 	objects ObjectStore
 	now     func() time.Time
 
-	// stores is the same as objects, or nil if objects is the caller's own implementation.
+	// stores is the same as objects, or nil if objects is a test's implementation.
 	stores *objectstore.Stores
 
 	// downUntil is the Unix time in nanoseconds until which Stage skips object storage.
 	downUntil atomic.Int64
 }
 
-// s3Store is implemented by the stores of package s3.
-type s3Store interface {
-	Source() (url string, getenv func(string) string)
-}
-
 // NewStore returns a Store. If objects is nil, documents stay in Postgres.
 func NewStore(db *pgxpool.Pool, objects ObjectStore, now func() time.Time) *Store {
-	if bucket, ok := objects.(s3Store); ok {
-		url, getenv := bucket.Source()
-		objects, _ = objectstore.New(objectstore.Config{DB: db, Now: now, URL: url, Getenv: getenv}) // The URL has been opened before.
-	}
 	stores, _ := objects.(*objectstore.Stores)
 	return &Store{db: db, objects: objects, stores: stores, now: now}
 }

@@ -17,7 +17,7 @@ import (
 	"waybill/carrier"
 	"waybill/simulator"
 	"waybill/storage/document"
-	"waybill/storage/document/s3"
+	"waybill/storage/objectstore"
 	"waybill/test/seaweed"
 	"waybill/test/testdb"
 )
@@ -30,7 +30,7 @@ func TestObjectStorage(t *testing.T) {
 	env := map[string]string{
 		"WAYBILL_DOCUMENT_STORE": location, "AWS_ACCESS_KEY_ID": seaweed.AccessKey, "AWS_SECRET_ACCESS_KEY": seaweed.SecretKey,
 	}
-	bucket, err := s3.Settings{DocumentStore: location}.Objects(func(name string) string { return env[name] })
+	bucket, err := objectstore.New(objectstore.Config{URL: location, Getenv: func(name string) string { return env[name] }})
 	require.NoError(t, err)
 	list := func(after string, limit int) []string {
 		keys, err := bucket.List(t.Context(), after, limit)
@@ -188,12 +188,12 @@ func TestObjectStorageInUse(t *testing.T) {
 	require.Error(t, err)
 	require.Contains(t, string(out), "another database is using")
 
-	// A program that embeds the exported packages is bound by ownership too.
-	bucket, err := s3.Settings{DocumentStore: location}.Objects(func(name string) string { return env[name] })
-	require.NoError(t, err)
+	// Only the owner uploads documents.
 	for s, uploads := range map[*stack]bool{original: true, other: false} {
-		store := document.NewStore(s.db, bucket, time.Now)
-		_, err := store.Move(t.Context())
+		stores, err := objectstore.New(objectstore.Config{DB: s.db, Now: time.Now, URL: location, Getenv: func(name string) string { return env[name] }})
+		require.NoError(t, err)
+		store := document.NewStore(s.db, stores, time.Now)
+		_, err = store.Move(t.Context())
 		require.NoError(t, err)
 		files := document.Files(uuid.New(), carrier.Document{Format: carrier.PDF, Content: []byte("%PDF")}, nil)
 		require.NoError(t, store.Stage(t.Context(), files, time.Minute))

@@ -12,7 +12,7 @@ import (
 	"waybill/internal/service"
 	"waybill/internal/tlscert"
 	"waybill/storage/audit"
-	"waybill/storage/document/s3"
+	"waybill/storage/document"
 )
 
 // commands is the command line. Every setting is a flag and an environment variable, and --help says
@@ -50,9 +50,9 @@ type serveCommand struct {
 	service.Batching  `embed:""`
 	service.Retention `embed:""`
 	service.Startup   `embed:""`
-	Storage           s3.Settings      `embed:""`
-	Console           console.Settings `embed:""`
-	TLS               tlscert.Settings `embed:""`
+	Storage           document.Settings `embed:""`
+	Console           console.Settings  `embed:""`
+	TLS               tlscert.Settings  `embed:""`
 
 	tlsConfig *tls.Config // loaded from TLS by Run
 

@@ -48,7 +48,7 @@ func (c serveCommand) Run(p *command.Process) error {
 	defer otlp.Start(p.Ctx, "waybill-api", p.Getenv, logger)()
 	defer service.ManageMemory(p.Getenv)()
 	spreadsheet.SpareMemory.Store(true)
-	if _, err := c.Storage.Objects(p.Getenv); err != nil {
+	if err := c.Storage.Check(p.Getenv); err != nil {
 		return err
 	}
 	if c.tlsConfig, err = c.TLS.Config(logger, p.Now); err != nil {

@@ -16,18 +16,18 @@ import (
 	"waybill/internal/command"
 	"waybill/internal/durable"
 	"waybill/internal/kafka"
-	"waybill/storage/document/s3"
+	"waybill/storage/document"
 )
 
 // doctorCommand requires no setting, so that a missing one is reported together with the other problems.
 type doctorCommand struct {
-	DatabaseURL string           `env:"DATABASE_URL" placeholder:"URL" help:"Postgres connection URL."`
-	DBPooler    string           `name:"db-pooler" env:"WAYBILL_DB_POOLER" default:"none" enum:"none,transaction" help:"none, or transaction for PgBouncer in transaction mode."`
-	Carriers    string           `env:"WAYBILL_CARRIERS" placeholder:"FILE" help:"Path of carriers.yaml."`
-	Timeout     time.Duration    `default:"15s" help:"Time limit for the database, for Kafka and for each carrier."`
-	Durability  durable.Settings `embed:""`
-	Storage     s3.Settings      `embed:""`
-	Kafka       kafka.Settings   `embed:""`
+	DatabaseURL string            `env:"DATABASE_URL" placeholder:"URL" help:"Postgres connection URL."`
+	DBPooler    string            `name:"db-pooler" env:"WAYBILL_DB_POOLER" default:"none" enum:"none,transaction" help:"none, or transaction for PgBouncer in transaction mode."`
+	Carriers    string            `env:"WAYBILL_CARRIERS" placeholder:"FILE" help:"Path of carriers.yaml."`
+	Timeout     time.Duration     `default:"15s" help:"Time limit for the database, for Kafka and for each carrier."`
+	Durability  durable.Settings  `embed:""`
+	Storage     document.Settings `embed:""`
+	Kafka       kafka.Settings    `embed:""`
 }
 
 // Help is shown by --help.

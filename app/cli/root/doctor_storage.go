@@ -14,7 +14,7 @@ import (
 
 // checkStorage checks the setting, and then every document store.
 func (c doctorCommand) checkStorage(p *command.Process, r *report) {
-	if _, err := c.Storage.Objects(p.Getenv); err != nil {
+	if err := c.Storage.Check(p.Getenv); err != nil {
 		r.check("document storage", err, "Correct the setting.")
 		return
 	}

@@ -11,7 +11,6 @@ import (
 	"waybill/internal/command"
 	"waybill/internal/service"
 	"waybill/storage/document"
-	"waybill/storage/document/s3"
 	"waybill/storage/objectstore"
 )
 
@@ -28,11 +27,11 @@ type DocumentCommands struct {
 type storeSettings struct {
 	service.Database `embed:""`
 
-	Storage s3.Settings `embed:""`
+	Storage document.Settings `embed:""`
 }
 
 func (c storeSettings) withStores(p *command.Process, do func(*objectstore.Stores) error) error {
-	if _, err := c.Storage.Objects(p.Getenv); err != nil {
+	if err := c.Storage.Check(p.Getenv); err != nil {
 		return err
 	}
 	return withDatabase(p, c.Database, func(pool *pgxpool.Pool) error {
