@@ -55,6 +55,7 @@ func (b Books) compute(ctx context.Context, month Month, closed []Entry, earlier
 		if err != nil {
 			return Journal{}, conflictIfNeverRun(name, err)
 		}
+		r.RangeRows = b.Evaluator.RangeRows
 		zone, err := time.LoadLocation(r.Timezone)
 		if err == nil && mustHaveEnded && invoice.DateOf(b.Now(), zone) <= month.LastDay() {
 			return Journal{}, conflict("%s has not ended yet in %s, the time zone of %s", month, zone, name)

@@ -13,7 +13,6 @@ import (
 	"waybill/carrier/invoice"
 	"waybill/reconcile"
 	"waybill/reconcile/books/ledger"
-	"waybill/reconcile/books/ranges"
 	"waybill/test/testdb"
 )
 
@@ -71,13 +70,14 @@ func (e *edges) requireSameBooks(after string, days ...invoice.Date) {
 
 // books returns every amount that a journal depends on, some days after the first invoice.
 func (e *edges) books(day invoice.Date, incremental bool) (map[string]int64, Outcome) {
-	ctx := ranges.WithRows(e.t.Context(), e.rangeRows)
+	ctx := e.t.Context()
 	s, err := Open(ctx, e.pool.Config().ConnConfig, DryRun)
 	require.NoError(e.t, err)
 	defer s.Close(ctx)
 	r, err := s.Saved(ctx, "sim")
 	require.NoError(e.t, err)
 	r.AsOf, r.Books, r.Incremental = invoice.DateOf(printed, time.UTC)+day, true, incremental
+	r.RangeRows = e.rangeRows
 	amounts := make(map[string]int64)
 	add := func(what string, c Cost, cents int64) {
 		amounts[fmt.Sprintln(what, c.Canonical(), c.Shop, ledger.For(c.Kind))] += cents

@@ -15,12 +15,14 @@ import (
 	"waybill/outbox/settle"
 	"waybill/reconcile"
 	"waybill/reconcile/books/caveat"
-	"waybill/reconcile/books/ranges"
 	"waybill/reconcile/internal/record"
 	"waybill/reconcile/report"
 	"waybill/reconcile/store"
 	"waybill/storage/archive"
 )
+
+// defaultRangeRows takes about a second.
+const defaultRangeRows = 10_000
 
 // Request describes one evaluation.
 type Request struct {
@@ -49,6 +51,8 @@ type Request struct {
 	// With Incremental, the outcome has no Credited and no totals of labels, and costs that are booked as freight may have
 	// that kind. If the stored results do not add up, the evaluation fails, and must be repeated without Incremental.
 	Books bool
+	// RangeRows is the number of tracking numbers, or other rows, that one transaction handles. 0 means the default.
+	RangeRows int64
 
 	// saved is what to save as the carrier's settings, if that is not Settings. See [Session.Configure].
 	saved *savedSettings
@@ -221,7 +225,7 @@ func (s *Session) begin(ctx context.Context, r Request, emit func(reconcile.Find
 	}
 	r.Progress = cmp.Or(r.Progress, new(report.Progress))
 	e := &evaluation{Request: r, rules: rules, isolated: s.mode == Isolated, end: (r.AsOf + 1).Start(rules.Zone)}
-	e.locks, e.tables, e.rangeRows = s.locks, make(map[string]bool), ranges.Rows(ctx)
+	e.locks, e.tables, e.rangeRows = s.locks, make(map[string]bool), cmp.Or(r.RangeRows, defaultRangeRows)
 	e.Costs, e.Credited, e.Recorded, e.WrittenOff = make(map[Cost]int64), make(map[Cost]int64), make(map[Cost]int64), make(map[Cost]int64)
 	if r.Since != 0 {
 		e.begin = r.Since.Start(rules.Zone)

@@ -24,6 +24,7 @@ func (s Service) Lookup(ctx context.Context, ids []string) (map[string]reconcile
 	found := make(map[string]reconcile.Finding)
 	for _, name := range names {
 		r, err := session.Saved(ctx, name)
+		r.RangeRows = s.RangeRows
 		if r.Books = true; err == nil && r.AsOf != 0 && len(found) < len(ids) {
 			_, err = session.Evaluate(ctx, r, func(f reconcile.Finding) error {
 				if slices.Contains(ids, f.ID) {

@@ -14,7 +14,6 @@ import (
 
 	"waybill/carrier/invoice"
 	"waybill/reconcile"
-	"waybill/reconcile/books/ranges"
 	"waybill/reconcile/report"
 	"waybill/reconcile/store"
 	"waybill/test/testdb"
@@ -33,11 +32,12 @@ type results struct {
 
 // run evaluates in a mode, some days after the invoices.
 func (e *edges) run(mode Mode, day invoice.Date, r Request) (got results, o Outcome, err error) {
-	ctx := ranges.WithRows(e.t.Context(), e.rangeRows)
+	ctx := e.t.Context()
 	s, err := Open(ctx, e.pool.Config().ConnConfig, mode)
 	require.NoError(e.t, err)
 	defer s.Close(ctx)
 	r.Carrier, r.AsOf, r.KeyTTL, r.Rules.GraceDays = "sim", printedOn+day, time.Hour, new(14)
+	r.RangeRows = e.rangeRows
 	var accruals report.Accruals
 	o, err = s.Evaluate(ctx, r, func(f reconcile.Finding) error {
 		if accruals.Add(f); f.Tracked() && f.State != reconcile.Acknowledged {

@@ -21,7 +21,11 @@ var ErrNeverRun = errors.New("this carrier has not been reconciled yet: run `rec
 
 // Service evaluates on demand, with each carrier's saved settings. It opens a connection per call, and
 // adds nothing to the run history, where it would hide a nightly job that has stopped.
-type Service struct{ Config *pgx.ConnConfig }
+type Service struct {
+	Config *pgx.ConnConfig
+	// RangeRows is the [Request.RangeRows] of every evaluation.
+	RangeRows int64
+}
 
 // Refresh updates a carrier's findings and invoices after an upload or a decision. It keeps the
 // as-of day of the latest run, so later invoices count from the next run.
@@ -73,7 +77,7 @@ func (s Service) refreshOne(ctx context.Context, name string, initial Settings, 
 	if r.AsOf = max(r.AsOf, invoice.DateOf(now, zone)); r.AsOf == 0 {
 		return nil, ErrNeverRun
 	}
-	r.Incremental, r.refresh = true, true
+	r.Incremental, r.refresh, r.RangeRows = true, true, s.RangeRows
 	outcome, err := session.Evaluate(ctx, r, func(reconcile.Finding) error { return nil })
 	return outcome.partners.Billers, err
 }
@@ -114,7 +118,7 @@ func (s Service) writeAccruals(ctx context.Context, w io.Writer, asOf invoice.Da
 	var accruals report.Accruals
 	for _, name := range names {
 		r, err := session.Saved(ctx, name)
-		if r.AsOf, r.Books, r.Incremental = asOf, true, incremental; err == nil {
+		if r.AsOf, r.Books, r.Incremental, r.RangeRows = asOf, true, incremental, s.RangeRows; err == nil {
 			_, err = session.Evaluate(ctx, r, func(f reconcile.Finding) error {
 				accruals.Add(f)
 				return nil

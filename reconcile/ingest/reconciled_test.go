@@ -46,7 +46,7 @@ func (b books) run(wantStatus int, files ...string) string {
 	b.t.Helper()
 	args := []string{"run", "--database-url", b.pool.Config().ConnString(), "--carrier", b.carrier, "--as-of", "2015-03-31", "--out", b.t.TempDir()}
 	var out strings.Builder
-	status := reconcile.Run(b.t.Context(), append(args, files...), func(string) string { return "" }, &out, &out)
+	status := reconcile.Program{}.Run(b.t.Context(), append(args, files...), func(string) string { return "" }, &out, &out)
 	require.Equal(b.t, wantStatus, status, out.String())
 	return out.String()
 }

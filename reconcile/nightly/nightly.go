@@ -38,6 +38,8 @@ type Night struct {
 	Settle func(context.Context, settle.Settlement) error
 	// Progress is optional.
 	Progress *report.Progress
+	// RangeRows is the [evaluate.Request.RangeRows] of every evaluation.
+	RangeRows int64
 }
 
 // Run collects files, evaluates each carrier and sends the summary. It continues after a source or a carrier fails.
@@ -136,7 +138,7 @@ func (n Night) reconcile(ctx context.Context, s *Summary) error {
 const busyPatience = 30 * time.Minute
 
 func (n Night) evaluate(ctx context.Context, name string, collected []collection, s *Summary) error {
-	r := evaluate.Request{Carrier: name, AsOf: n.AsOf, Incremental: !n.Full, AllRules: n.Config.rules, Progress: n.Progress}
+	r := evaluate.Request{Carrier: name, AsOf: n.AsOf, Incremental: !n.Full, AllRules: n.Config.rules, Progress: n.Progress, RangeRows: n.RangeRows}
 	if n.Config.Settle {
 		r.Settle = n.Settle
 	}

@@ -18,7 +18,6 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/app/cli/reconcile"
-	"waybill/reconcile/books/ranges"
 	"waybill/test/testdb"
 	"waybill/test/testfile"
 )
@@ -141,7 +140,7 @@ func (w *waybill) try(args ...string) (status int, stdout, stderr string) {
 	var out, errs bytes.Buffer
 	env := map[string]string{"DATABASE_URL": w.pool.Config().ConnString(), "USER": "clerk"}
 	began := time.Now()
-	status = reconcile.Run(ranges.WithRows(w.t.Context(), *rangeRows), args, func(name string) string { return env[name] }, &out, &errs)
+	status = reconcile.Program{RangeRows: *rangeRows}.Run(w.t.Context(), args, func(name string) string { return env[name] }, &out, &errs)
 	w.lastCommand = strings.Join(args, " ")
 	if *trace {
 		w.t.Logf("%s (%d ms)\n%s", w.lastCommand, time.Since(began).Milliseconds(), &errs)

@@ -89,7 +89,7 @@ func (e *examples) reviewInvoices() {
 		env[name] = value
 	}
 	var output bytes.Buffer
-	status := reconcile.Run(t.Context(), args, func(name string) string { return env[name] }, &output, &output)
+	status := reconcile.Program{}.Run(t.Context(), args, func(name string) string { return env[name] }, &output, &output)
 	require.Equal(t, 1, status, "findings need review:\n%s", &output)
 
 	e.use("FinanceFindingId", e.send("listFindings").Get("findings.#(label_id).finding_id"))

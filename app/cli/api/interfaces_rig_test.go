@@ -86,7 +86,7 @@ func (s *site) query(sql string) string {
 func (s *site) command(line string) (ok bool, told string) {
 	run, args := Run, strings.Fields(line)
 	if args[0] == "reconcile" {
-		run, args = reconcile.Run, args[1:]
+		run, args = reconcile.Program{}.Run, args[1:]
 	}
 	var out terminal
 	status := run(s.t.Context(), args, s.getenv, &out, &out)

@@ -16,7 +16,7 @@ func TestADecisionWithoutANameAsksForActor(t *testing.T) {
 	env := map[string]string{"DATABASE_URL": testdb.URL(t)}
 	for _, args := range []string{"findings ack F-1", "payments reverse 1"} {
 		var stderr strings.Builder
-		status := Run(t.Context(), append(strings.Fields(args), "--why=test", "--actor= "), func(name string) string { return env[name] }, io.Discard, &stderr)
+		status := Program{}.Run(t.Context(), append(strings.Fields(args), "--why=test", "--actor= "), func(name string) string { return env[name] }, io.Discard, &stderr)
 		require.Equal(t, exitUsage, status, stderr.String())
 		require.Contains(t, stderr.String(), "give your name with --actor")
 	}

@@ -22,7 +22,14 @@ import (
 type databaseFlags struct {
 	URL string `name:"database-url" env:"DATABASE_URL" placeholder:"postgres://USER:PASSWORD@HOST/NAME" help:"The Postgres primary. Commands that only print stored data also work on a replica."`
 
-	readOnly bool
+	readOnly  bool
+	rangeRows int64
+}
+
+// AfterApply takes the settings that have no flag from the program.
+func (d *databaseFlags) AfterApply(p Program) error {
+	d.rangeRows = p.RangeRows
+	return nil
 }
 
 // forReading returns the settings for a command that writes nothing, and may therefore use a replica.
@@ -56,7 +63,7 @@ func (d databaseFlags) withBooks(ctx context.Context, do func(books.Books) error
 		return fmt.Errorf("connecting to the database: %w", err)
 	}
 	defer dbconn.Close(ctx, conn)
-	return do(books.Books{DB: conn, Evaluator: &evaluate.Service{Config: config}, Now: time.Now})
+	return do(books.Books{DB: conn, Evaluator: &evaluate.Service{Config: config, RangeRows: d.rangeRows}, Now: time.Now})
 }
 
 // settler returns a function that settles an intent through the outbox. Settlements are rare, so

@@ -68,7 +68,7 @@ func (c *runCommand) plan(given func(flag string) bool) (p books.Run, err error)
 	wrong.require(len(c.Files) > 0 || c.AllowEmpty, "name at least one file, or use --allow-empty")
 	wrong.require(!c.Settle || !c.NoStore, "--settle needs stored invoices, which may hold a credit: leave --no-store out")
 	wrong.require(!c.Save || !c.NoStore, "--save and --no-store contradict each other")
-	p.Request = evaluate.Request{Carrier: c.Carrier, OnlyFiles: !c.AllowEmpty}
+	p.Request = evaluate.Request{Carrier: c.Carrier, OnlyFiles: !c.AllowEmpty, RangeRows: c.Database.rangeRows}
 	p.Request.AsOf, err = invoice.ParseDate(c.AsOf)
 	wrong.add("--as-of", err)
 	p.Settings = c.settings(&wrong, p.Request.AsOf, given)

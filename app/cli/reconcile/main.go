@@ -41,21 +41,29 @@ type commands struct {
 	Journal  journalCommand  `cmd:"" help:"Print the journal of a closed month as CSV."`
 	Months   monthsCommand   `cmd:"" help:"List the closed months, or reopen the latest."`
 
-	exit exit
+	exit    exit
+	program Program
 }
 
 // exit carries the status out of a command, because there are more than other programs have.
 type exit struct{ status int }
 
-// AfterApply makes the exit status available to the commands.
+// AfterApply makes the exit status and the program available to the commands.
 func (c *commands) AfterApply(k *kong.Context) error {
-	k.Bind(&c.exit)
+	k.Bind(&c.exit, c.program)
 	return nil
 }
 
+// Program is the reconcile command.
+type Program struct {
+	// RangeRows is the [evaluate.Request.RangeRows] of every evaluation. Only tests set it, to divide a small
+	// reconciliation into many transactions.
+	RangeRows int64
+}
+
 // Run executes the command and returns its exit status.
-func Run(ctx context.Context, args []string, getenv func(string) string, stdout, stderr io.Writer) int {
-	var c commands
+func (p Program) Run(ctx context.Context, args []string, getenv func(string) string, stdout, stderr io.Writer) int {
+	c := commands{program: p}
 	process := &command.Process{Ctx: ctx, Getenv: getenv, Stdout: stdout, Stderr: stderr}
 	switch command.Run(process, "reconcile", "Compares carrier invoices with the labels that Waybill bought.", &c, args) {
 	case command.OK:

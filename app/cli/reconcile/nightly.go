@@ -55,7 +55,7 @@ func (c *nightlyCommand) Run(p *command.Process, x *exit) error {
 func (c *nightlyCommand) plan(p *command.Process) (night nightly.Night, at time.Time, err error) {
 	var wrong problems
 	night = nightly.Night{KeyTTL: c.KeyTTL, Full: c.Full, Getenv: p.Getenv, Settle: c.Database.settler(c.KeyTTL, p.Stderr)}
-	night.Progress = report.NewProgress(p.Stderr)
+	night.Progress, night.RangeRows = report.NewProgress(p.Stderr), c.Database.rangeRows
 	path := cmp.Or(c.Config, filepath.Join(filepath.Dir(p.Getenv("WAYBILL_CARRIERS")), "reconcile.yaml"))
 	if _, err = os.Stat(path); errors.Is(err, os.ErrNotExist) {
 		err = fmt.Errorf(`%s does not exist. Name another file, or set up an installation with "waybill init", which writes one. `+

@@ -40,7 +40,7 @@ func (b *bundle) stateOf(id string) string {
 func (b *bundle) command(args ...string) result {
 	b.t.Helper()
 	var stdout, stderr bytes.Buffer
-	status := Run(b.t.Context(), args, func(name string) string {
+	status := Program{}.Run(b.t.Context(), args, func(name string) string {
 		return cmp.Or(b.env[name], map[string]string{"DATABASE_URL": b.url}[name])
 	}, &stdout, &stderr)
 	return result{status: status, stdout: stdout.String(), stderr: stderr.String()}
