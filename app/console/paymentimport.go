@@ -35,6 +35,7 @@ func (c *Console) paymentFile(r *request) (name string, f books.PaymentFile, err
 	name, err = c.readUpload(r, &content)
 	return name, books.PaymentFile{
 		Content: content.Bytes(), Options: sheet.Options{DateOrder: r.field("dates"), DecimalMark: r.field("decimals")}, Actor: r.user.Actor,
+		SpareMemory: true,
 	}, err
 }
 

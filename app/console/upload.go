@@ -87,7 +87,7 @@ func (c *Console) ingestion(r *request) (store.Ingestion, error) {
 	if err := options.Validate(); err != nil {
 		return store.Ingestion{}, invalid("%s.", capitalize(err.Error()))
 	}
-	return store.Ingestion{Name: name, Content: io.NewSectionReader(file, 0, maxUpload), Options: options, Received: r.today()}, nil
+	return store.Ingestion{Name: name, Content: io.NewSectionReader(file, 0, maxUpload), SpareMemory: true, Options: options, Received: r.today()}, nil
 }
 
 func (c *Console) previewUpload(r *request) error {
@@ -95,7 +95,7 @@ func (c *Console) previewUpload(r *request) error {
 	if err != nil {
 		return err
 	}
-	previews, err := ingest.Inspect(r.Context(), in.Name, in.Content, in.Options)
+	previews, err := ingest.Inspect(r.Context(), in.Input, in.Options)
 	if fault, ok := errors.AsType[*invoice.FileError](err); ok {
 		previews = append(previews, ingest.Preview{Reading: store.Failed(in.Name, fault).Reading})
 	} else if err != nil {

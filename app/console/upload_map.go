@@ -59,7 +59,7 @@ func (c *Console) outline(r *request) (in store.Ingestion, o ingest.Outline, lay
 	if in, err = c.ingestion(r); err != nil {
 		return in, o, nil, err
 	}
-	o, err = ingest.OutlineOf(r.Context(), in.Name, in.Content, r.field("file"))
+	o, err = ingest.OutlineOf(r.Context(), in.Input, r.field("file"))
 	if fault, ok := errors.AsType[*invoice.FileError](err); ok {
 		err = invalid("%s.", capitalize(fault.Advice))
 	}

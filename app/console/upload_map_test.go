@@ -86,7 +86,7 @@ func TestAColumnMapIsRememberedAndCanBeChanged(t *testing.T) {
 
 	downloaded, err := neutral.ReadMap(strings.NewReader(v.get(page.linkTo(t, "Download map")).body))
 	require.NoError(t, err)
-	read, err := ingest.Inspect(t.Context(), "1.csv", strings.NewReader(first), ingest.Options{Map: &downloaded})
+	read, err := ingest.Inspect(t.Context(), ingest.Input{Name: "1.csv", Content: strings.NewReader(first)}, ingest.Options{Map: &downloaded})
 	require.NoError(t, err)
 	require.Equal(t, "2026-03-09 SIM-1 4800", fmt.Sprint(read[0].Invoices[0].Date, " ", read[0].Invoices[0].Account, " ", read[0].Invoices[0].Lines.Cents))
 	v.post(preview).requireStatus(t, http.StatusSeeOther)

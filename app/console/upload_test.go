@@ -1,6 +1,7 @@
 package console
 
 import (
+	"archive/zip"
 	"bytes"
 	"fmt"
 	"mime/multipart"
@@ -95,4 +96,22 @@ func TestImportingAFileAgainClearsItsUnassignedFindings(t *testing.T) {
 	v.does(v.uploadFile("a.csv", file) + "?dates=day-first")
 	v.sees("/invoices", "Imported 1 line")
 	require.Equal(t, "0", v.value(unassigned))
+}
+
+func TestAWorkbookThatNeedsMuchMemoryIsRefused(t *testing.T) {
+	t.Parallel()
+	var book strings.Builder
+	archive := zip.NewWriter(&book)
+	for name, content := range map[string]string{"[Content_Types].xml": "", "xl/styles.xml": strings.Repeat("<xf/>", 500_001)} {
+		w, err := archive.Create(name)
+		require.NoError(t, err)
+		_, err = w.Write([]byte(content))
+		require.NoError(t, err)
+	}
+	require.NoError(t, archive.Close())
+	v := setup(t, Settings{}).signIn(caller.AllScopes()...)
+	for _, path := range []string{"/uploads", "/payments/imports"} {
+		preview := v.postFile(path, "a.xlsx", book.String()).location(t)
+		require.Contains(t, v.get(preview).body, "limit of 500000", path)
+	}
 }

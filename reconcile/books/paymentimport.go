@@ -20,6 +20,8 @@ import (
 // PaymentFile is a CSV file or an XLSX workbook with one payment in each row.
 type PaymentFile struct {
 	Content []byte
+	// SpareMemory refuses a workbook that would take hundreds of megabytes to read.
+	SpareMemory bool
 	// Options resolve ambiguous dates and amounts.
 	Options sheet.Options
 	// Confirmations apply to all rows.
@@ -146,7 +148,7 @@ func (b Books) PreviewPayments(ctx context.Context, f PaymentFile) (im PaymentIm
 	if err := cmp.Or(byErr, invoicesErr, namesErr, err); err != nil {
 		return im, err
 	}
-	table, err := paymentTable(f.Content)
+	table, err := paymentTable(f.Content, f.SpareMemory)
 	if err == nil {
 		table.Options = f.Options
 		reader := paymentReader{invoices: invoices, carrierID: names.ID, actor: by.Actor, today: invoice.DateOf(b.Now(), time.UTC), result: &im}

@@ -19,7 +19,7 @@ const (
 var ErrPaymentsTooLarge = invalid("a payments file is limited to %d MiB: split it", MaxPaymentBytes>>20)
 
 // paymentTable returns the table in a payments file: the file itself, or the sheet of a workbook that has the header.
-func paymentTable(content []byte) (*sheet.Table, error) {
+func paymentTable(content []byte, spareMemory bool) (*sheet.Table, error) {
 	if len(content) > MaxPaymentBytes {
 		return nil, ErrPaymentsTooLarge
 	}
@@ -27,7 +27,7 @@ func paymentTable(content []byte) (*sheet.Table, error) {
 		t, _ := findPaymentHeader(content)
 		return t, nil
 	}
-	book, err := workbook.Open(bytes.NewReader(content), int64(len(content)))
+	book, err := workbook.Open(bytes.NewReader(content), int64(len(content)), workbook.Options{SpareMemory: spareMemory})
 	if err != nil {
 		return nil, err
 	}

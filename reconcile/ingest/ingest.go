@@ -13,7 +13,6 @@ import (
 	"waybill/carrier/invoice"
 	"waybill/carrier/sheet"
 	"waybill/reconcile/neutral"
-	"waybill/reconcile/workbook"
 )
 
 // Options say how to read a file. The zero value detects everything.
@@ -133,7 +132,7 @@ func (r *reader) readTable(t *sheet.Table) error {
 
 // readWorkbook reads every sheet that holds an invoice, and notes the others.
 func (r *reader) readWorkbook(ctx context.Context, f *File) error {
-	book, err := workbook.Open(f.data, f.data.Size())
+	book, err := f.openWorkbook()
 	if err != nil {
 		return err
 	}

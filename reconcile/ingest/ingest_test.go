@@ -45,7 +45,7 @@ func zipped(members ...string) string {
 
 func inspect(t *testing.T, content string, o Options) []Preview {
 	t.Helper()
-	previews, err := Inspect(t.Context(), "file", strings.NewReader(content), o)
+	previews, err := Inspect(t.Context(), Input{Name: "file", Content: strings.NewReader(content)}, o)
 	require.NoError(t, err)
 	require.NotEmpty(t, previews)
 	return previews

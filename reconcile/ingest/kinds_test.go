@@ -45,7 +45,7 @@ func easypostPayment(tracking, charge, postage string) string {
 
 func readLines(t *testing.T, content string) (lines []invoice.Line) {
 	t.Helper()
-	require.NoError(t, Unpack(t.Context(), "file", strings.NewReader(content), func(f *File) error {
+	require.NoError(t, Unpack(t.Context(), Input{Name: "file", Content: strings.NewReader(content)}, func(f *File) error {
 		reading, err := f.Read(t.Context(), Options{}, func(_ int, l invoice.Line) error {
 			lines = append(lines, l)
 			return nil

@@ -10,7 +10,6 @@ import (
 	"waybill/carrier/invoice"
 	"waybill/carrier/sheet"
 	"waybill/reconcile/neutral"
-	"waybill/reconcile/workbook"
 )
 
 // Layout is a column map for the files that have certain headings. It is stored with each reading that uses it.
@@ -73,8 +72,8 @@ const (
 
 // OutlineOf describes the file of an input that has a SHA-256. It returns an [invoice.FileError] if there is no
 // such file, or if it has no table with headings.
-func OutlineOf(ctx context.Context, name string, r io.Reader, sha256 string) (o Outline, err error) {
-	err = Unpack(ctx, name, r, func(f *File) error {
+func OutlineOf(ctx context.Context, in Input, sha256 string) (o Outline, err error) {
+	err = Unpack(ctx, in, func(f *File) error {
 		if f.SHA256 != sha256 {
 			return nil
 		}
@@ -111,7 +110,7 @@ func (f *File) widestTable(ctx context.Context, limit int64, use func(t *sheet.T
 	if !f.workbook {
 		return visit(f.data)
 	}
-	book, err := workbook.Open(f.data, f.data.Size())
+	book, err := f.openWorkbook()
 	if err != nil {
 		return err
 	}

@@ -1,15 +1,12 @@
 package ingest
 
 import (
-	"context"
 	"errors"
 	"hash/maphash"
 	"io"
 	"io/fs"
 	"os"
 	"sync"
-
-	"waybill/reconcile/internal/bulk"
 )
 
 const (
@@ -33,14 +30,14 @@ type localFile struct {
 	err error
 }
 
-// inPlace returns r as a localFile, or nil if r is a stream or should be copied. A copy has the advantage that the file may change.
-func inPlace(ctx context.Context, r io.Reader) *localFile {
-	file, ok := r.(*os.File)
+// inPlace returns the input as a localFile, or nil if it is a stream or should be copied. A copy has the advantage that the file may change.
+func inPlace(in Input) *localFile {
+	file, ok := in.Content.(*os.File)
 	if !ok {
 		return nil
 	}
 	info, err := file.Stat()
-	if err != nil || !info.Mode().IsRegular() || !bulk.Allowed(ctx) && info.Size() <= MaxBytes && hasTempFolder() {
+	if err != nil || !info.Mode().IsRegular() || !in.AnySize && info.Size() <= MaxBytes && hasTempFolder() {
 		return nil
 	}
 	return &localFile{file: file, opened: info, seed: maphash.MakeSeed(), sums: make(map[int64]uint64), start: -1}

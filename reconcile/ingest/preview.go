@@ -2,7 +2,6 @@ package ingest
 
 import (
 	"context"
-	"io"
 	"slices"
 
 	"waybill/carrier"
@@ -42,9 +41,9 @@ const (
 )
 
 // Inspect reads an input without storing anything. It returns one preview per file in it.
-func Inspect(ctx context.Context, name string, r io.Reader, o Options) ([]Preview, error) {
+func Inspect(ctx context.Context, in Input, o Options) ([]Preview, error) {
 	var previews []Preview
-	err := Unpack(ctx, name, r, func(f *File) error {
+	err := Unpack(ctx, in, func(f *File) error {
 		o, err := o.For(ctx, f)
 		if err != nil {
 			return err

@@ -3,7 +3,6 @@ package ingest
 import (
 	"archive/zip"
 	"cmp"
-	"context"
 	"io"
 	"io/fs"
 	"os"
@@ -16,10 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier/invoice"
-	"waybill/reconcile/internal/bulk"
 )
-
-func nightly(t *testing.T) context.Context { return bulk.Allow(t.Context(), func(int) {}) }
 
 func TestOnlyAnUnlimitedBudgetTakesAStreamBeyondTheLimit(t *testing.T) {
 	t.Parallel()
@@ -37,7 +33,7 @@ func TestTheNightlyRunStillLimitsArchives(t *testing.T) {
 	w := zip.NewWriter(&huge)
 	_, err := w.CreateRaw(&zip.FileHeader{Name: "a.csv", UncompressedSize64: MaxBytes + 1})
 	require.NoError(t, cmp.Or(err, w.Close()))
-	previews, err := Inspect(nightly(t), "a.zip", strings.NewReader(huge.String()), Options{})
+	previews, err := Inspect(t.Context(), Input{Name: "a.zip", Content: strings.NewReader(huge.String()), AnySize: true}, Options{})
 	require.NoError(t, err)
 	require.Regexp(t, "limit of 1024 MiB.* uncompressed", previews[0].Refused.Advice)
 }
@@ -47,14 +43,14 @@ func TestALargeLocalFileIsReadInPlace(t *testing.T) {
 	file, err := os.Create(filepath.Join(t.TempDir(), "a.csv"))
 	require.NoError(t, err)
 	defer func() { _ = file.Close() }()
-	require.Nil(t, inPlace(t.Context(), file))
-	require.NotNil(t, inPlace(nightly(t), file))
+	require.Nil(t, inPlace(Input{Content: file}))
+	require.NotNil(t, inPlace(Input{Content: file, AnySize: true}))
 
 	const size = 5 << 30 // The file is sparse.
 	_, err = file.WriteAt([]byte("across"), size-3)
 	require.NoError(t, err)
 	end := make([]byte, 10)
-	n, err := inPlace(t.Context(), file).ReadAt(end, size-3)
+	n, err := inPlace(Input{Content: file}).ReadAt(end, size-3)
 	require.ErrorIs(t, err, io.EOF)
 	require.Equal(t, "across", string(end[:n]))
 }
@@ -72,7 +68,7 @@ func TestADownloadThatGrowsIsRefused(t *testing.T) {
 	download := func(content string) error {
 		opened, err := fstest.MapFS{"a.csv": {Data: []byte(header + charge)}}.Open("a.csv")
 		require.NoError(t, err)
-		_, err = Inspect(nightly(t), "a.csv", growing{opened, strings.NewReader(content)}, Options{})
+		_, err = Inspect(t.Context(), Input{Name: "a.csv", Content: growing{opened, strings.NewReader(content)}, AnySize: true}, Options{})
 		return err
 	}
 	require.NoError(t, download(header+charge))
@@ -83,7 +79,7 @@ func TestADownloadThatGrowsIsRefused(t *testing.T) {
 func TestAFullTemporaryFolderIsNoFaultOfAnArchive(t *testing.T) {
 	t.Parallel()
 	var calls int
-	err := Unpack(t.Context(), "a.zip", strings.NewReader(zipped("a.csv", header+charge)), func(*File) error {
+	err := Unpack(t.Context(), Input{Name: "a.zip", Content: strings.NewReader(zipped("a.csv", header+charge))}, func(*File) error {
 		calls++
 		return explainFullDisk(&fs.PathError{Op: "write", Err: syscall.ENOSPC}, 3<<20)
 	})
@@ -91,4 +87,12 @@ func TestAFullTemporaryFolderIsNoFaultOfAnArchive(t *testing.T) {
 	require.ErrorAs(t, err, &fault)
 	require.Regexp(t, "full after 3 MiB.* TMPDIR", fault.Advice)
 	require.Equal(t, 1, calls)
+}
+
+func TestProgressIncludesWhatAnArchiveUnpacksTo(t *testing.T) {
+	t.Parallel()
+	content, read := header+strings.Repeat(charge, 1000), 0
+	in := Input{Content: strings.NewReader(gzipped(content)), OnBytes: func(n int) { read += n }}
+	require.NoError(t, Unpack(t.Context(), in, func(*File) error { return nil }))
+	require.Greater(t, read, len(content))
 }

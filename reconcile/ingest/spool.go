@@ -12,13 +12,22 @@ import (
 	"syscall"
 
 	"waybill/carrier/invoice"
-	"waybill/reconcile/internal/bulk"
 )
 
 // budget counts the bytes written to temporary files, up to [MaxBytes] unless it is unlimited.
 type budget struct {
 	used      int64
 	unlimited bool
+	onBytes   progress
+}
+
+// progress is an [Input.OnBytes], which may be nil.
+type progress func(bytes int)
+
+func (p progress) add(bytes int) {
+	if p != nil {
+		p(bytes)
+	}
 }
 
 // anySize is the remedy for an input that exceeds [MaxBytes].
@@ -50,7 +59,7 @@ func (b *budget) spool(ctx context.Context, r io.Reader, use func(*io.SectionRea
 	if err := os.Remove(file.Name()); err != nil {
 		return err
 	}
-	size, err := io.CopyBuffer(struct{ io.Writer }{file}, io.LimitReader(input{ctx, r}, room+1), make([]byte, 256<<10))
+	size, err := io.CopyBuffer(struct{ io.Writer }{file}, io.LimitReader(input{ctx, r, b.onBytes}, room+1), make([]byte, 256<<10))
 	if b.used += size; size > room {
 		return tooLarge
 	}
@@ -60,7 +69,7 @@ func (b *budget) spool(ctx context.Context, r io.Reader, use func(*io.SectionRea
 	if b.unlimited && declared > 0 && size != declared {
 		return errChanged // A carrier is still uploading it.
 	}
-	return use(io.NewSectionReader(cancellable{ctx, file}, 0, size))
+	return use(io.NewSectionReader(cancellable{ctx, file, b.onBytes}, 0, size))
 }
 
 // declaredSize returns the size of a local or remote file, or 0 if it is unknown.
@@ -83,8 +92,9 @@ func explainFullDisk(err error, written int64) error {
 
 // input reports read errors as faults of the file, and stops when cancelled.
 type input struct {
-	ctx context.Context //nolint:containedctx // Read takes no context.
-	r   io.Reader
+	ctx     context.Context //nolint:containedctx // Read takes no context.
+	r       io.Reader
+	onBytes progress
 }
 
 func (i input) Read(p []byte) (int, error) {
@@ -92,18 +102,19 @@ func (i input) Read(p []byte) (int, error) {
 	if err != nil && !errors.Is(err, io.EOF) {
 		err = Fault(err)
 	}
-	bulk.Report(i.ctx, n)
+	i.onBytes.add(n)
 	return n, cmp.Or(i.ctx.Err(), err)
 }
 
 type cancellable struct {
-	ctx context.Context //nolint:containedctx // ReadAt takes no context.
-	r   io.ReaderAt
+	ctx     context.Context //nolint:containedctx // ReadAt takes no context.
+	r       io.ReaderAt
+	onBytes progress
 }
 
 func (c cancellable) ReadAt(p []byte, offset int64) (int, error) {
 	n, err := c.r.ReadAt(p, offset)
-	bulk.Report(c.ctx, n)
+	c.onBytes.add(n)
 	return n, cmp.Or(c.ctx.Err(), err)
 }
 

@@ -15,32 +15,51 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/invoice"
-	"waybill/reconcile/internal/bulk"
+	"waybill/reconcile/workbook"
 )
 
 // Limits of one input, including everything inside it.
 const (
-	// MaxBytes limits all that an input unpacks to. It also limits a stream, except in the nightly run.
+	// MaxBytes limits all that an input unpacks to. It also limits a stream, unless [Input.AnySize] is set.
 	MaxBytes   = 1 << 30
 	maxNesting = 3
 	maxMembers = 1000
 )
+
+// Input is a file or an archive to read.
+type Input struct {
+	Name    string
+	Content io.Reader
+	// AnySize lifts the limit on the input's size, for a source that the operator has chosen. The limits on what it
+	// unpacks to still apply.
+	AnySize bool
+	// SpareMemory applies [workbook.Options.SpareMemory] to the input's workbooks.
+	SpareMemory bool
+	// OnBytes, if set, receives the number of bytes of each download or read.
+	OnBytes func(n int)
+}
 
 // File is a text file or workbook, after unpacking. It is valid during the callback of [Unpack].
 type File struct {
 	// Name is "archive.zip/member.csv" for a member of an archive.
 	Name, SHA256 string
 
-	data     *io.SectionReader
-	workbook bool
-	refused  *invoice.FileError
-	budget   *budget
+	data            *io.SectionReader
+	workbook        bool
+	workbookOptions workbook.Options
+	refused         *invoice.FileError
+	budget          *budget
 	// local is the input, if it is read in place.
 	local *localFile
 }
 
 // Size returns the size of the file in bytes.
 func (f *File) Size() int64 { return f.data.Size() }
+
+// openWorkbook opens a file that is a workbook.
+func (f *File) openWorkbook() (*workbook.Book, error) {
+	return workbook.Open(f.data, f.Size(), f.workbookOptions)
+}
 
 // Wanted reports whether a file in a folder or archive should be read. Only known non-invoices are
 // ignored, so that an invoice with an unusual name is never lost.
@@ -57,13 +76,13 @@ func Wanted(name string) bool {
 //
 // It works on a private copy, so the input may change or be a stream. A local file that is too large for that is read
 // in place, and Unpack returns an [invoice.FileError] if it changes.
-func Unpack(ctx context.Context, name string, r io.Reader, each func(*File) error) (err error) {
-	u := unpacker{each: each, local: inPlace(ctx, r)}
-	visit := func(data *io.SectionReader) error { return u.visit(ctx, name, data, 0) }
+func Unpack(ctx context.Context, in Input, each func(*File) error) (err error) {
+	u := unpacker{each: each, local: inPlace(in), budget: budget{onBytes: in.OnBytes}, spareMemory: in.SpareMemory}
+	visit := func(data *io.SectionReader) error { return u.visit(ctx, in.Name, data, 0) }
 	if u.local != nil {
-		err = visit(io.NewSectionReader(cancellable{ctx, u.local}, 0, u.local.opened.Size()))
+		err = visit(io.NewSectionReader(cancellable{ctx, u.local, in.OnBytes}, 0, u.local.opened.Size()))
 	} else {
-		err = (&budget{unlimited: bulk.Allowed(ctx)}).spool(ctx, r, visit)
+		err = (&budget{unlimited: in.AnySize, onBytes: in.OnBytes}).spool(ctx, in.Content, visit)
 	}
 	if transient, ok := errors.AsType[transientError](err); ok {
 		return invoice.Unreadable("%s", transient)
@@ -72,10 +91,11 @@ func Unpack(ctx context.Context, name string, r io.Reader, each func(*File) erro
 }
 
 type unpacker struct {
-	each    func(*File) error
-	local   *localFile
-	budget  budget
-	members int
+	each        func(*File) error
+	local       *localFile
+	budget      budget
+	members     int
+	spareMemory bool
 }
 
 func (u *unpacker) visit(ctx context.Context, name string, data *io.SectionReader, depth int) error {
@@ -84,6 +104,7 @@ func (u *unpacker) visit(ctx context.Context, name string, data *io.SectionReade
 		return err
 	}
 	f := &File{Name: carrier.Sanitise(name), SHA256: hex.EncodeToString(sum.Sum(nil)), data: data, budget: &u.budget, local: u.local}
+	f.workbookOptions.SpareMemory = u.spareMemory
 	members, err := f.members()
 	if err == nil && len(members) == 0 {
 		return u.each(f)

@@ -32,7 +32,7 @@ type collection struct {
 
 // collect ingests the source's new and changed files. It has its own connection, which a timeout may break.
 func (n Night) collect(ctx context.Context, from sourceConfig) collection {
-	ctx, cancel := withSourceTimeout(ctx, from.Timeout)
+	ctx, onBytes, cancel := withSourceTimeout(ctx, from.Timeout)
 	defer cancel()
 	c, place := collection{sourceConfig: from}, from.source.String()
 	options := fmt.Sprintf(" %.8x", sha256.Sum256([]byte(from.options.String())))
@@ -56,7 +56,7 @@ func (n Night) collect(ctx context.Context, from sourceConfig) collection {
 			if !from.wants(f.Name) || f.Version != "" && (seen[key] == f.Version+options || seen[key] == f.Version+untilMapped) {
 				return nil
 			}
-			files, err := n.download(ctx, session.Store, f, from.options)
+			files, err := n.download(ctx, session.Store, f, from.options, onBytes)
 			c.files = append(c.files, files...)
 			if err != nil || slices.ContainsFunc(files, func(f store.File) bool { return f.Problem() != nil }) {
 				return err
@@ -97,7 +97,7 @@ func (s *sourceConfig) wants(name string) bool {
 	return matches && ingest.Wanted(name)
 }
 
-func (n Night) download(ctx context.Context, to *store.Store, f source.File, o ingest.Options) ([]store.File, error) {
+func (n Night) download(ctx context.Context, to *store.Store, f source.File, o ingest.Options, onBytes func(int)) ([]store.File, error) {
 	content, err := f.Open()
 	if err != nil {
 		return []store.File{store.Failed(f.Name, err)}, nil
@@ -106,7 +106,9 @@ func (n Night) download(ctx context.Context, to *store.Store, f source.File, o i
 	progress := cmp.Or(n.Progress, new(report.Progress))
 	progress.BeginCounting("reading the lines of "+strconv.Quote(f.Name), report.UnknownTotal)
 	defer progress.End()
-	return to.Ingest(ctx, store.Ingestion{Name: f.Name, Content: content, Options: o, Received: n.AsOf, OnLine: func() { progress.Add(1) }})
+	return to.Ingest(ctx, store.Ingestion{
+		Name: f.Name, Content: content, AnySize: true, OnBytes: onBytes, Options: o, Received: n.AsOf, OnLine: func() { progress.Add(1) },
+	})
 }
 
 // filesOf returns the files that concern a carrier. A failure of a shared source concerns all.

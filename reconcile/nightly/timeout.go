@@ -5,8 +5,6 @@ import (
 	"fmt"
 	"sync/atomic"
 	"time"
-
-	"waybill/reconcile/internal/bulk"
 )
 
 // Without a timeout of its own, a source has stallTimeout for every progressBytes that are downloaded or read.
@@ -21,24 +19,25 @@ type timeoutError string
 
 func (e timeoutError) Error() string { return string(e) }
 
-// withSourceTimeout returns the context for collecting one source, in which a file may have any size.
-func withSourceTimeout(ctx context.Context, configured time.Duration) (context.Context, func()) {
+// withSourceTimeout returns the context for collecting one source, and the function to call with the bytes that were read.
+func withSourceTimeout(ctx context.Context, configured time.Duration) (_ context.Context, onBytes func(int), stop func()) {
 	if configured != 0 {
-		return context.WithTimeoutCause(bulk.Allow(ctx, func(int) {}), configured,
+		ctx, stop = context.WithTimeoutCause(ctx, configured,
 			timeoutError(fmt.Sprintf("it exceeded its timeout of %s: raise or remove `timeout` in reconcile.yaml", configured)))
+		return ctx, func(int) {}, stop
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	timer := time.AfterFunc(stallTimeout, func() {
 		cancel(timeoutError(fmt.Sprintf("less than %d MiB was read in an hour: check the source and the database", progressBytes>>20)))
 	})
 	var read atomic.Int64
-	ctx = bulk.Allow(ctx, func(bytes int) {
+	onBytes = func(bytes int) {
 		if read.Add(int64(bytes)) >= progressBytes {
 			read.Store(0)
 			timer.Reset(stallTimeout)
 		}
-	})
-	return ctx, func() {
+	}
+	return ctx, onBytes, func() {
 		timer.Stop()
 		cancel(nil)
 	}

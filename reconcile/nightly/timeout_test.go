@@ -7,8 +7,6 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
-
-	"waybill/reconcile/internal/bulk"
 )
 
 func TestOnlyTheDefaultTimeoutFollowsProgress(t *testing.T) {
@@ -25,12 +23,11 @@ func TestOnlyTheDefaultTimeoutFollowsProgress(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			synctest.Test(t, func(t *testing.T) {
-				ctx, cancel := withSourceTimeout(t.Context(), tt.configured)
+				ctx, onBytes, cancel := withSourceTimeout(t.Context(), tt.configured)
 				defer cancel()
-				require.True(t, bulk.Allowed(ctx))
 				for range 20 {
 					<-time.After(25 * time.Minute) // The clock is simulated.
-					bulk.Report(ctx, tt.bytesPerStep)
+					onBytes(tt.bytesPerStep)
 				}
 				if tt.cause == "" {
 					require.NoError(t, ctx.Err())

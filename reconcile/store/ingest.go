@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"maps"
 	"slices"
 	"strings"
@@ -50,8 +49,7 @@ func Failed(name string, err error) File {
 
 // Ingestion is a request to store an input.
 type Ingestion struct {
-	Name    string
-	Content io.Reader
+	ingest.Input
 	Options ingest.Options
 	// Received is the day on which the input arrived.
 	Received invoice.Date
@@ -74,7 +72,7 @@ func (s *Store) Ingest(ctx context.Context, in Ingestion) ([]File, error) {
 		in.Options.Recall = s.Recall(in.Options.Carrier)
 	}
 	var files []File
-	err = ingest.Unpack(ctx, in.Name, in.Content, func(f *ingest.File) (err error) {
+	err = ingest.Unpack(ctx, in.Input, func(f *ingest.File) (err error) {
 		w := writer{Ingestion: in, file: f, ids: make(map[string]int64)}
 		if w.Options, err = in.Options.For(ctx, f); err != nil {
 			return err

@@ -16,7 +16,6 @@ import (
 	"waybill/internal/dbconn"
 	"waybill/migrations/grants"
 	"waybill/reconcile/evaluate"
-	"waybill/reconcile/internal/bulk"
 	"waybill/reconcile/internal/unfinished"
 	"waybill/reconcile/store"
 	"waybill/test/pgrig"
@@ -253,11 +252,13 @@ func TestAFileThatChangesWhileItIsReadDoesNotCount(t *testing.T) {
 			defer func() { _ = file.Close() }()
 			info, err := file.Stat()
 			require.NoError(t, err)
-			files, err := store.New(i.connect()).Ingest(bulk.Allow(t.Context(), func(int) {}), pausing(file, func() {
+			in := pausing(file, func() {
 				_, err := file.WriteAt([]byte("9"), int64(offset))
 				require.NoError(t, err)
 				require.NoError(t, os.Chtimes(path, info.ModTime(), info.ModTime()))
-			}))
+			})
+			in.AnySize = true
+			files, err := store.New(i.connect()).Ingest(t.Context(), in)
 			require.NoError(t, err)
 			require.Len(t, files, 1)
 			require.Contains(t, files[0].Problem().Advice, "changed while it was being read")

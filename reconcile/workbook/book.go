@@ -21,8 +21,15 @@ type Book struct{ file *excelize.File }
 // maxPacked limits the file itself.
 const maxPacked = 128 << 20
 
+// Options say how to open a workbook.
+type Options struct {
+	// SpareMemory refuses a workbook that would take hundreds of megabytes to read. It protects a process that also
+	// accepts orders.
+	SpareMemory bool
+}
+
 // Open opens a workbook. It returns an [invoice.FileError] if the file is damaged or exceeds a limit.
-func Open(r io.ReaderAt, size int64) (*Book, error) {
+func Open(r io.ReaderAt, size int64, o Options) (*Book, error) {
 	if size > maxPacked {
 		return nil, invoice.Unreadable("the workbook is larger than the limit of %d MiB: export it as CSV", maxPacked>>20)
 	}
@@ -30,7 +37,7 @@ func Open(r io.ReaderAt, size int64) (*Book, error) {
 	if err != nil {
 		return nil, damaged()
 	}
-	if err := checkLimits(archive); err != nil {
+	if err := checkLimits(archive, o); err != nil {
 		return nil, err
 	}
 	file, err := load(io.NewSectionReader(r, 0, size))

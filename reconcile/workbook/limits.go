@@ -8,7 +8,6 @@ import (
 	"strings"
 
 	"waybill/carrier/invoice"
-	"waybill/internal/spreadsheet"
 )
 
 // Limits are checked before the spreadsheet library sees a file, because it allocates whatever a
@@ -25,12 +24,12 @@ const (
 	maxInMemory = 32 << 20
 
 	// The library keeps an index entry for each shared string, and a structure for each element of the styles.
-	// These limits apply only while [spreadsheet.SpareMemory] is set.
+	// These limits apply only with [Options.SpareMemory].
 	maxStrings       = 2_000_000
 	maxStyleElements = 500_000
 )
 
-func checkLimits(archive *zip.Reader) error {
+func checkLimits(archive *zip.Reader, o Options) error {
 	var unpacked, resident uint64
 	for _, part := range archive.File {
 		size := min(part.UncompressedSize64, maxUnpacked+1)
@@ -44,7 +43,7 @@ func checkLimits(archive *zip.Reader) error {
 			"and %d parts: export it as CSV", unpacked>>20, len(archive.File), maxUnpacked>>20, maxInMemory>>20, maxParts)
 	}
 	for _, part := range archive.File {
-		if err := checkPart(part); err != nil {
+		if err := checkPart(part, o); err != nil {
 			return err
 		}
 	}
@@ -62,7 +61,7 @@ func rowDepth(name string) int {
 	return 0
 }
 
-func checkPart(part *zip.File) error {
+func checkPart(part *zip.File, o Options) error {
 	depth := rowDepth(part.Name)
 	if depth == 0 && !strings.HasSuffix(part.Name, ".xml") {
 		return nil
@@ -78,7 +77,7 @@ func checkPart(part *zip.File) error {
 		return damaged()
 	}
 	switch name := strings.ToLower(part.Name); {
-	case !spreadsheet.SpareMemory.Load():
+	case !o.SpareMemory:
 	case name == "xl/sharedstrings.xml" && gauge.elements > maxStrings:
 		return invoice.Unreadable("the workbook has more different texts than an upload's limit of %d: export it as CSV", maxStrings)
 	case name == "xl/styles.xml" && gauge.elements > maxStyleElements:

@@ -12,7 +12,6 @@ import (
 	"github.com/xuri/excelize/v2"
 
 	"waybill/carrier/invoice"
-	"waybill/internal/spreadsheet"
 	"waybill/reconcile/workbook"
 )
 
@@ -38,7 +37,7 @@ func book(t *testing.T, since1904 bool, cells map[string]any) *bytes.Buffer {
 
 func text(t *testing.T, file *bytes.Buffer) string {
 	t.Helper()
-	book, err := workbook.Open(bytes.NewReader(file.Bytes()), int64(file.Len()))
+	book, err := workbook.Open(bytes.NewReader(file.Bytes()), int64(file.Len()), workbook.Options{})
 	require.NoError(t, err)
 	defer func() { require.NoError(t, book.Close()) }()
 	rows, err := book.CSV("Sheet1")
@@ -66,7 +65,7 @@ func TestCellsAreWhatTheWorkbookHolds(t *testing.T) {
 func TestRefusesAWorkbook(t *testing.T) {
 	t.Parallel()
 	file := strings.NewReader("PK\x03\x04 and nothing of the kind")
-	_, err := workbook.Open(file, file.Size())
+	_, err := workbook.Open(file, file.Size(), workbook.Options{})
 	var refused *invoice.FileError
 	require.ErrorAs(t, err, &refused)
 	require.Contains(t, refused.Advice, "no workbook")
@@ -131,8 +130,8 @@ func TestTextCellsStayText(t *testing.T) {
 	}
 }
 
-func TestOnlyTheAPILimitsStringsAndStyles(t *testing.T) { //nolint:paralleltest // The switch belongs to the whole process.
-	defer spreadsheet.SpareMemory.Store(false)
+func TestOnlyTheAPILimitsStringsAndStyles(t *testing.T) {
+	t.Parallel()
 	for part, content := range map[string]string{
 		"xl/sharedStrings.xml": strings.Repeat("<si/>", 2_000_001),
 		"xl/styles.xml":        strings.Repeat("<xf/>", 500_001),
@@ -145,8 +144,7 @@ func TestOnlyTheAPILimitsStringsAndStyles(t *testing.T) { //nolint:paralleltest 
 		require.NoError(t, err)
 		require.NoError(t, archive.Close())
 		for _, inAPI := range []bool{true, false} {
-			spreadsheet.SpareMemory.Store(inAPI)
-			book, err := workbook.Open(bytes.NewReader(b.Bytes()), int64(b.Len()))
+			book, err := workbook.Open(bytes.NewReader(b.Bytes()), int64(b.Len()), workbook.Options{SpareMemory: inAPI})
 			if err == nil {
 				require.NoError(t, book.Close())
 			}

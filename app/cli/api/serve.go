@@ -18,7 +18,6 @@ import (
 	"waybill/internal/command"
 	"waybill/internal/dbwatch"
 	"waybill/internal/service"
-	"waybill/internal/spreadsheet"
 	"waybill/internal/tracing/otlp"
 	"waybill/migrations"
 	"waybill/order"
@@ -47,7 +46,6 @@ func (c serveCommand) Run(p *command.Process) error {
 	}
 	defer otlp.Start(p.Ctx, "waybill-api", p.Getenv, logger)()
 	defer service.ManageMemory(p.Getenv)()
-	spreadsheet.SpareMemory.Store(true)
 	if err := c.Storage.Check(p.Getenv); err != nil {
 		return err
 	}
