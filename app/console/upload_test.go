@@ -110,7 +110,7 @@ func TestAWorkbookThatNeedsMuchMemoryIsRefused(t *testing.T) {
 	}
 	require.NoError(t, archive.Close())
 	v := setup(t, Settings{}).signIn(caller.AllScopes()...)
-	for _, path := range []string{"/uploads", "/payments/imports"} {
+	for _, path := range []string{"/uploads", "/payments/import"} {
 		preview := v.postFile(path, "a.xlsx", book.String()).location(t)
 		require.Contains(t, v.get(preview).body, "limit of 500000", path)
 	}

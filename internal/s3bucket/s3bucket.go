@@ -30,9 +30,7 @@ type Bucket struct {
 	client       *minio.Core
 	name, prefix string
 
-	url    string
-	getenv func(string) string
-	wait   func(context.Context, time.Duration) error
+	wait func(context.Context, time.Duration) error
 }
 
 // Location returns HOST/BUCKET/PREFIX, which is the same for all URLs of one prefix on one host.
@@ -81,7 +79,7 @@ func Open(rawURL string, getenv func(string) string) (*Bucket, error) {
 		return nil, err
 	}
 	name, prefix, _ := strings.Cut(strings.Trim(u.Path, "/")+"/", "/")
-	return &Bucket{client: &minio.Core{Client: client}, name: name, prefix: prefix, url: rawURL, getenv: getenv, wait: loop.Sleep}, nil
+	return &Bucket{client: &minio.Core{Client: client}, name: name, prefix: prefix, wait: loop.Sleep}, nil
 }
 
 // Put returns nil only when the object is durable and the server has verified its checksum. If the credentials

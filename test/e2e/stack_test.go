@@ -172,7 +172,7 @@ func (s *stack) createKeyFor(name string, scopes ...string) string {
 	s.t.Helper()
 	allowed, err := caller.ParseScopes(scopes)
 	require.NoError(s.t, err)
-	key, err := caller.New(s.db, time.Now).Create(s.t.Context(), name, allowed)
+	key, err := caller.New(s.db, time.Now).Create(s.t.Context(), name, allowed, 0)
 	require.NoError(s.t, err)
 	return key.Reveal()
 }

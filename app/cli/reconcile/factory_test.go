@@ -230,7 +230,7 @@ func (b *bundle) runOver(files []string, args ...string) result {
 	env := map[string]string{"DATABASE_URL": address.String()}
 	all := append([]string{"run", "--carrier=sim", "--as-of=2015-03-31", "--out=" + b.out}, args...)
 	var stdout, stderr bytes.Buffer
-	status := Run(b.t.Context(), append(all, files...), func(name string) string { return env[name] }, &stdout, &stderr)
+	status := Program{}.Run(b.t.Context(), append(all, files...), func(name string) string { return env[name] }, &stdout, &stderr)
 	return result{status: status, stdout: stdout.String(), stderr: stderr.String()}
 }
 

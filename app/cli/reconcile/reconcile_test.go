@@ -320,7 +320,7 @@ func TestRunRefusesUsage(t *testing.T) {
 	t.Run("NoDatabaseURL", func(t *testing.T) {
 		t.Parallel()
 		var stderr strings.Builder
-		status := Run(t.Context(), []string{"run", "--carrier=sim", "--as-of=2015-03-31", "--out=" + b.out, good},
+		status := Program{}.Run(t.Context(), []string{"run", "--carrier=sim", "--as-of=2015-03-31", "--out=" + b.out, good},
 			func(string) string { return "" }, &stderr, &stderr)
 		require.Equal(t, exitUsage, status)
 		require.Contains(t, stderr.String(), "DATABASE_URL is not set")
@@ -500,7 +500,7 @@ func TestRunIsInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
 	var out strings.Builder
-	status := Run(ctx, []string{
+	status := Program{}.Run(ctx, []string{
 		"run", "--carrier=sim", "--as-of=2015-03-31", "--out=" + b.out, "--database-url=" + b.url, file,
 	},
 		func(string) string { return "" }, &out, &out)
