@@ -1,9 +1,14 @@
 package settingsfile
 
 import (
+	"bytes"
+	"errors"
 	"fmt"
 	"regexp"
 	"strings"
+
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
 )
 
 // An environment file is read by systemd and by shells too. These patterns accept only the lines that all three
@@ -18,8 +23,13 @@ var (
 
 // ParseEnv returns the variables that an environment file assigns. Its errors never quote the file.
 func ParseEnv(content []byte) (map[string]string, error) {
+	text, _, err := transform.String(unicode.BOMOverride(transform.Nop), string(content))
+	// The decoder replaces damaged UTF-16 with U+FFFD instead of failing, which would change a secret.
+	if err != nil || strings.Count(text, "\ufffd") > bytes.Count(content, []byte("\ufffd")) {
+		return nil, errors.New("the file is not valid UTF-16: check its values, and save it as UTF-8")
+	}
 	variables := map[string]string{}
-	for i, line := range strings.Split(strings.TrimPrefix(string(content), "\ufeff"), "\n") {
+	for i, line := range strings.Split(text, "\n") {
 		line = strings.TrimSuffix(line, "\r")
 		if ignoredLine.MatchString(line) {
 			continue

@@ -17,3 +17,22 @@ func TestParseEnv(t *testing.T) {
 		require.NotContains(t, err.Error(), "hunter2")
 	}
 }
+
+func TestParseEnvNeverAltersASecret(t *testing.T) {
+	t.Parallel()
+	for content, want := range map[string]string{
+		"A='p\xe4ss'":                            "p\xe4ss",
+		"\ufeffA='p\xe4ss'":                      "p\xe4ss",
+		"A='\ufeff\ufffd'":                       "\ufeff\ufffd",
+		"\xff\xfeA\x00=\x00\xe4\x00\r\x00\n\x00": "ä",
+		"\xfe\xff\x00A\x00=\x00\xe4":             "ä",
+	} {
+		got, err := ParseEnv([]byte(content))
+		require.NoError(t, err, "%q", content)
+		require.Equal(t, map[string]string{"A": want}, got, "%q", content)
+	}
+	for _, damaged := range []string{"\xff\xfeA\x00=\x00\x00\xd8b\x00", "\xff\xfeA\x00=\x00b"} {
+		_, err := ParseEnv([]byte(damaged))
+		require.ErrorContains(t, err, "save it as UTF-8", "%q", damaged)
+	}
+}

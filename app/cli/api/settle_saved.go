@@ -7,6 +7,9 @@ import (
 	"os"
 	"strings"
 
+	"golang.org/x/text/encoding/unicode"
+	"golang.org/x/text/transform"
+
 	"waybill/internal/spreadsheet"
 	"waybill/order/settlement"
 )
@@ -40,8 +43,12 @@ func readSaved(path string) ([]settlement.Item, error) {
 	if path == "" || err != nil {
 		return nil, err
 	}
+	text, _, err := transform.String(unicode.BOMOverride(transform.Nop), string(content))
+	if err != nil {
+		return nil, fmt.Errorf("decoding %s: %w", path, err)
+	}
 	var texts []string
-	for line := range strings.Lines(strings.TrimPrefix(string(content), "\ufeff")) {
+	for line := range strings.Lines(text) {
 		if words := strings.Fields(line); len(words) > 0 && !strings.HasPrefix(words[0], "#") {
 			if strings.Count(words[0], ":") != 2 || strings.HasSuffix(words[0], ":") {
 				return nil, fmt.Errorf("%s has a line that --save did not write: make the preview again", path)
