@@ -58,7 +58,8 @@ func (f *File) Size() int64 { return f.data.Size() }
 
 // openWorkbook opens a file that is a workbook.
 func (f *File) openWorkbook() (*workbook.Book, error) {
-	return workbook.Open(f.data, f.Size(), f.workbookOptions)
+	book, err := workbook.Open(f.data, f.Size(), f.workbookOptions)
+	return book, explainFullDisk(err, 0)
 }
 
 // Wanted reports whether a file in a folder or archive should be read. Only known non-invoices are

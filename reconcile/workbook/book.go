@@ -7,6 +7,7 @@ package workbook
 import (
 	"archive/zip"
 	"encoding/csv"
+	"fmt"
 	"io"
 	"os"
 
@@ -29,6 +30,7 @@ type Options struct {
 }
 
 // Open opens a workbook. It returns an [invoice.FileError] if the file is damaged or exceeds a limit.
+// It needs a temporary folder, whose failures are ordinary errors.
 func Open(r io.ReaderAt, size int64, o Options) (*Book, error) {
 	if size > maxPacked {
 		return nil, invoice.Unreadable("the workbook is larger than the limit of %d MiB: export it as CSV", maxPacked>>20)
@@ -40,7 +42,20 @@ func Open(r io.ReaderAt, size int64, o Options) (*Book, error) {
 	if err := checkLimits(archive, o); err != nil {
 		return nil, err
 	}
-	file, err := load(io.NewSectionReader(r, 0, size))
+	return load(io.NewSectionReader(r, 0, size))
+}
+
+// load passes a workbook to the library as a temporary file, because the library would copy a reader into memory.
+func load(r io.Reader) (*Book, error) {
+	spool, err := os.CreateTemp("", "waybill-workbook-")
+	if err != nil {
+		return nil, fmt.Errorf("a workbook needs a temporary file, so set TMPDIR to a writable folder: %w", err)
+	}
+	defer func() { _, _ = spool.Close(), os.Remove(spool.Name()) }()
+	if _, err := io.Copy(spool, r); err != nil {
+		return nil, fmt.Errorf("copying the workbook to a temporary file: %w", err)
+	}
+	file, err := excelize.OpenFile(spool.Name(), excelize.Options{UnzipSizeLimit: maxUnpacked, UnzipXMLSizeLimit: inMemory})
 	if err != nil {
 		if file != nil {
 			_ = file.Close()
@@ -48,20 +63,6 @@ func Open(r io.ReaderAt, size int64, o Options) (*Book, error) {
 		return nil, damaged()
 	}
 	return &Book{file: file}, nil
-}
-
-// load passes a large workbook to the library as a file, because the library copies a reader into memory.
-func load(r *io.SectionReader) (*excelize.File, error) {
-	options := excelize.Options{UnzipSizeLimit: maxUnpacked, UnzipXMLSizeLimit: inMemory}
-	if r.Size() > inMemory {
-		if spool, err := os.CreateTemp("", "waybill-workbook-"); err == nil {
-			defer func() { _, _ = spool.Close(), os.Remove(spool.Name()) }()
-			if _, err := io.Copy(spool, io.NewSectionReader(r, 0, r.Size())); err == nil {
-				return excelize.OpenFile(spool.Name(), options)
-			}
-		}
-	}
-	return excelize.OpenReader(r, options) // A read-only container has no temporary folder.
 }
 
 func damaged() error {

@@ -4,6 +4,7 @@ import (
 	"archive/zip"
 	"bytes"
 	"io"
+	"os"
 	"strings"
 	"testing"
 	"time"
@@ -151,4 +152,15 @@ func TestOnlyTheAPILimitsStringsAndStyles(t *testing.T) {
 			require.Equal(t, inAPI, err != nil && strings.Contains(err.Error(), "an upload's limit"), "%s: %v", part, err)
 		}
 	}
+}
+
+// A [invoice.FileError] would be stored as the reading of the file, which then would not be read again.
+func TestAMissingTemporaryFolderIsNoFaultOfAWorkbook(t *testing.T) { //nolint:paralleltest // TMPDIR belongs to the whole process.
+	file, folder := book(t, false, map[string]any{"A1": "x"}), t.TempDir()
+	t.Setenv("TMPDIR", folder)
+	require.Equal(t, "x\n", text(t, file))
+	require.NoError(t, os.Remove(folder), "no temporary file is left")
+	_, err := workbook.Open(bytes.NewReader(file.Bytes()), int64(file.Len()), workbook.Options{})
+	require.ErrorContains(t, err, "TMPDIR")
+	require.NotErrorAs(t, err, new(*invoice.FileError))
 }
