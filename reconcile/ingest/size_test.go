@@ -3,6 +3,7 @@ package ingest
 import (
 	"archive/zip"
 	"cmp"
+	"compress/gzip"
 	"io"
 	"io/fs"
 	"os"
@@ -95,4 +96,33 @@ func TestProgressIncludesWhatAnArchiveUnpacksTo(t *testing.T) {
 	in := Input{Content: strings.NewReader(gzipped(content)), OnBytes: func(n int) { read += n }}
 	require.NoError(t, Unpack(t.Context(), in, func(*File) error { return nil }))
 	require.Greater(t, read, len(content))
+}
+
+func TestTheTrailerOfATruncatedGzipFileIsNotItsSize(t *testing.T) {
+	t.Parallel()
+	var b strings.Builder
+	w, err := gzip.NewWriterLevel(&b, gzip.NoCompression)
+	require.NoError(t, err)
+	_, err = io.WriteString(w, strings.Repeat("z", 3<<20))
+	require.NoError(t, cmp.Or(err, w.Close()))
+	require.ErrorContains(t, inspect(t, b.String()[:2<<20], Options{})[0].Refused, "unexpected EOF")
+}
+
+func TestUnpackingAGzipFileStopsAtTheLimit(t *testing.T) {
+	t.Parallel()
+	const room = 1000
+	unpack := func(size int) (refused *invoice.FileError, unpacked int64) {
+		u := unpacker{budget: budget{used: MaxBytes - room}, each: func(f *File) error {
+			refused = f.refused
+			return nil
+		}}
+		packed := strings.NewReader(gzipped(strings.Repeat("z", size)))
+		require.NoError(t, u.visit(t.Context(), "a.gz", io.NewSectionReader(packed, 0, packed.Size()), 0))
+		return refused, u.budget.used - (MaxBytes - room)
+	}
+	refused, _ := unpack(room)
+	require.Nil(t, refused)
+	refused, unpacked := unpack(1 << 20)
+	require.ErrorContains(t, refused, "limit of 1024 MiB")
+	require.LessOrEqual(t, unpacked, int64(room+1))
 }

@@ -5,7 +5,6 @@ import (
 	"compress/gzip"
 	"context"
 	"crypto/sha256"
-	"encoding/binary"
 	"encoding/hex"
 	"errors"
 	"io"
@@ -130,8 +129,7 @@ func (u *unpacker) visitAll(ctx context.Context, members []member, depth int) er
 	case u.members > maxMembers:
 		return invoice.Unreadable("the archive has more files than the limit of %d: unpack it first", maxMembers)
 	case declared > MaxBytes:
-		return invoice.Unreadable("the archive declares more than the limit of %d MiB: download it again if it is incomplete, or %s",
-			MaxBytes>>20, anySize)
+		return invoice.Unreadable("the archive declares more than the limit of %d MiB: %s", MaxBytes>>20, anySize)
 	}
 	for _, m := range members {
 		r, err := m.open()
@@ -146,7 +144,8 @@ func (u *unpacker) visitAll(ctx context.Context, members []member, depth int) er
 	return nil
 }
 
-// member is a file in an archive, with the size that the archive declares.
+// member is a file in an archive, with the size that the archive declares. A gzip file has the size 0, so only
+// [budget.spool] limits it.
 type member struct {
 	name string
 	size uint64
@@ -155,13 +154,10 @@ type member struct {
 
 // members lists the files in an archive. It returns none for any other file.
 func (f *File) members() ([]member, error) {
-	var head, tail [4]byte
+	var head [4]byte
 	_, _ = f.data.ReadAt(head[:], 0) // A shorter file matches no signature.
 	if string(head[:2]) == "\x1f\x8b" {
-		_, _ = f.data.ReadAt(tail[:], f.Size()-4)
-		// Deflate shrinks at most 1,032 times. A larger size is the tail of a truncated file.
-		size := min(uint64(binary.LittleEndian.Uint32(tail[:])), uint64(max(f.Size(), 0))*1032)
-		return []member{{f.Name, size, func() (io.ReadCloser, error) { return gzip.NewReader(f.data) }}}, nil
+		return []member{{f.Name, 0, func() (io.ReadCloser, error) { return gzip.NewReader(f.data) }}}, nil
 	}
 	if string(head[:]) != "PK\x03\x04" {
 		return nil, nil
