@@ -11,7 +11,7 @@ import (
 )
 
 // A Kafka topic is an endpoint whose URL is topicScheme and the topic's name. Its rests_until is always
-// 'infinity', so the sender of webhooks never takes its events.
+// 'infinity', so the queries for due webhooks never take its events.
 const (
 	topicScheme = "kafka:"
 

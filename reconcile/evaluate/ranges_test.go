@@ -250,6 +250,34 @@ func TestAnInterruptedNightChangesNothing(t *testing.T) {
 	require.Zero(t, e.count(`SELECT count(*) FROM reconcile_results WHERE removed_by IS NOT NULL`))
 }
 
+func TestAnInterruptedNightAfterAChangeOfRulesIsRepeated(t *testing.T) {
+	t.Parallel()
+	e := newEdges(t, 40)
+	e.buy(60, -1, "bought_at_once", -1)
+	e.overcharge("INV-1")
+	e.store("INV-1")
+	e.requireNightEqualsFull(0, "the first night")
+	testdb.Exec(t, e.pool, `UPDATE reconcile_checkpoints SET checkpoint = jsonb_set(checkpoint, '{Version}', '14')`)
+	before := e.published()
+	e.billNew("INV-2")
+	e.store("INV-2")
+
+	const unpublished = `SELECT count(*) FROM reconcile_results JOIN reconcile_checkpoints USING (carrier) WHERE added_by > run`
+	killed := errors.New("killed")
+	_, _, err := e.run(Keep, 1, Request{Incremental: true, afterCommit: func() error {
+		if e.count(unpublished) > 0 {
+			return killed
+		}
+		return nil
+	}})
+	require.ErrorIs(t, err, killed)
+	require.Equal(t, before, e.published())
+	e.requireSameBooks("the kill", 1)
+	e.requireNightEqualsFull(1, "the kill")
+	e.requireNightEqualsFull(2, "the repeated night")
+	require.Zero(t, e.count(unpublished))
+}
+
 // overcharge bills the priced labels that buy has added a little above their price.
 func (e *edges) overcharge(number string) {
 	for _, tracking := range testdb.Column[string](e.t, e.pool, `

@@ -15,12 +15,6 @@ var isPublished = record.Published("@run::bigint")
 
 // writeResults stores the results of this run, without any effect until [evaluation.saveCheckpoint].
 func (e *evaluation) writeResults(ctx context.Context) error {
-	// Covers for release 0.7, which would take the unpublished rows for its own if it could resume.
-	err := e.exec(ctx, "saving results", fmt.Sprintf(`
-		UPDATE reconcile_checkpoints SET checkpoint = NULL WHERE carrier = @carrier AND checkpoint ->> 'Version' <> '%d'`, checkpointVersion))
-	if err != nil {
-		return err
-	}
 	replaced := pages{
 		columns: `key`, from: `replaced_keys`, where: `true`, order: []column{{"key", "text"}},
 		writes: []string{`UPDATE reconcile_results SET removed_by = @run::bigint + 1 WHERE carrier = @carrier AND key = ANY (ARRAY(SELECT key FROM page))`},

@@ -93,7 +93,7 @@ func (i importer) count(from string) int {
 	return testdb.Value[int](i.t, i.pool, `SELECT count(*) FROM `+from)
 }
 
-// requireHidden checks each condition by which this release or 0.7.0 selects files and invoices.
+// requireHidden checks each condition by which a query selects files and invoices.
 func (i importer) requireHidden() {
 	i.t.Helper()
 	require.Zero(i.t, i.count("invoice_files WHERE NOT superseded OR reading IS NOT NULL")+i.count("audit_log")+i.count("invoice_rejections"))
@@ -178,7 +178,7 @@ func TestTwoReadingsOfOneFileStoreItOnce(t *testing.T) {
 	i.requireStoredOnce()
 }
 
-// A reading loses its lock if a pooler closes the connection that holds it. Release 0.7.0 does not take that lock.
+// A reading loses its lock if a pooler closes the connection that holds it.
 func TestAReadingWithoutItsLockNeverCountsInPartOrTwice(t *testing.T) {
 	t.Parallel()
 	for name, stored := range map[string]bool{"Removed": false, "StoredInOneTransaction": true} {

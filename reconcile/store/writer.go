@@ -20,7 +20,7 @@ import (
 // writer stores one reading of one file. Each batch of lines has its own transaction, and the last one also
 // publishes the reading (publish.go). A file of one batch therefore takes one transaction.
 //
-// Until then, the lines belong to placeholder invoices, which no query of this release or of 0.7.0 selects. Being superseded is
+// Until then, the lines belong to placeholder invoices, which no query selects. Being superseded is
 // not enough for that, because some queries by carrier and the archiver also read superseded invoices. So a placeholder has no
 // carrier either, and a date that never becomes old.
 type writer struct {

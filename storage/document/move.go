@@ -83,7 +83,7 @@ func (s *Store) move(ctx context.Context, f File) error {
 	return nil
 }
 
-// unlessNotOwner hides the lack of ownership from a periodic task. Package storage reports it.
+// unlessNotOwner hides the lack of ownership from a periodic task. Package objectstore reports it.
 func unlessNotOwner(err error) error {
 	if errors.Is(err, objectstore.ErrNotOwner) {
 		return nil
