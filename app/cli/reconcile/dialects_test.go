@@ -33,7 +33,7 @@ func TestOneDialectKnowsAFile(t *testing.T) {
 func TestHelpNamesEveryFormat(t *testing.T) {
 	t.Parallel()
 	var out, errs bytes.Buffer
-	require.Equal(t, exitClean, Run(t.Context(), []string{"run", "--help"}, func(string) string { return "" }, &out, &errs))
+	require.Equal(t, exitClean, Program{}.Run(t.Context(), []string{"run", "--help"}, func(string) string { return "" }, &out, &errs))
 	words := string(bytes.Join(bytes.Fields(out.Bytes()), []byte(" ")))
 	for _, d := range ingest.Formats() {
 		require.Contains(t, words, d.Name())
