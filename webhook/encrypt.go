@@ -10,11 +10,6 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// WithKeyring returns Endpoints that encrypt the secrets they store.
-func (s *Endpoints) WithKeyring(keyring *Keyring) *Endpoints {
-	return &Endpoints{db: s.db, keyring: keyring}
-}
-
 // Encrypt encrypts every stored secret with the first key and returns the number of endpoints. It
 // changes nothing if a secret cannot be decrypted.
 func (s *Endpoints) Encrypt(ctx context.Context) (int, error) {

@@ -35,7 +35,7 @@ func TestEncryptedSecrets(t *testing.T) {
 		}
 	}
 	deliver(a, 1, secret)
-	rotated, err := w.endpoints.WithKeyring(a).Rotate(ctx, id)
+	rotated, err := NewEndpoints(w.db, a).Rotate(ctx, id)
 	require.NoError(t, err)
 	deliver(a, 2, secret, rotated)
 
@@ -43,19 +43,19 @@ func TestEncryptedSecrets(t *testing.T) {
 	require.ErrorContains(t, err, KeysVariable)
 	_, err = w.endpoints.Encrypt(ctx)
 	require.ErrorContains(t, err, KeysVariable)
-	_, err = w.endpoints.WithKeyring(b).Encrypt(ctx)
+	_, err = NewEndpoints(w.db, b).Encrypt(ctx)
 	require.ErrorIs(t, err, errNoKey)
 
-	_, err = w.endpoints.WithKeyring(testKeyring(t, "b", "a")).Encrypt(ctx)
+	_, err = NewEndpoints(w.db, testKeyring(t, "b", "a")).Encrypt(ctx)
 	require.NoError(t, err)
-	_, _, err = w.endpoints.WithKeyring(b).Create(ctx, "returns", r.url, nil)
+	_, _, err = NewEndpoints(w.db, b).Create(ctx, "returns", r.url, nil)
 	require.NoError(t, err)
 	require.Zero(t, w.count(`SELECT count(*) FROM webhook_endpoints WHERE 32 IN (length(secret), length(old_secret))`))
 	deliver(a, 2) // Without the key, events wait.
 	deliver(nil, 2)
 	deliver(b, 5, secret, rotated)
 
-	n, err := w.endpoints.WithKeyring(b).Decrypt(ctx)
+	n, err := NewEndpoints(w.db, b).Decrypt(ctx)
 	require.NoError(t, err)
 	require.Equal(t, 2, n)
 	deliver(nil, 6, secret, rotated)

@@ -46,8 +46,10 @@ type Endpoints struct {
 	keyring *Keyring
 }
 
-// NewEndpoints returns an Endpoints that uses db.
-func NewEndpoints(db *pgxpool.Pool) *Endpoints { return &Endpoints{db: db} }
+// NewEndpoints returns an Endpoints that encrypts the secrets it stores, unless keyring is nil.
+func NewEndpoints(db *pgxpool.Pool, keyring *Keyring) *Endpoints {
+	return &Endpoints{db: db, keyring: keyring}
+}
 
 // Endpoint is a URL or a Kafka topic that receives one caller's events.
 type Endpoint struct {

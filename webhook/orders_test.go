@@ -1,6 +1,7 @@
 package webhook
 
 import (
+	"encoding/json/jsontext"
 	"encoding/json/v2"
 	"testing"
 
@@ -81,4 +82,19 @@ func TestEventCarriesMetadataUntilItIsErased(t *testing.T) {
 		require.NoError(t, json.Unmarshal(r.all()[i].body, &e))
 		require.Equal(t, want, e.Data.Metadata)
 	}
+}
+
+// UnmarshalJSON reads order_id into OrderID or OrderText, as a receiver would.
+func (d *Data) UnmarshalJSON(text []byte) error {
+	wire := struct {
+		OrderID jsontext.Value `json:"order_id"`
+		Rest    *dataFields    `json:",embed"`
+	}{Rest: (*dataFields)(d)}
+	if err := json.Unmarshal(text, &wire); err != nil || wire.OrderID == nil {
+		return err
+	}
+	if wire.OrderID.Kind() == '"' {
+		return json.Unmarshal(wire.OrderID, &d.OrderText)
+	}
+	return json.Unmarshal(wire.OrderID, &d.OrderID)
 }

@@ -22,7 +22,6 @@
 package webhook
 
 import (
-	"encoding/json/jsontext"
 	"encoding/json/v2"
 	"time"
 	"uuid"
@@ -89,21 +88,6 @@ func (d Data) MarshalJSON() ([]byte, error) {
 		OrderID string     `json:"order_id"`
 		Rest    dataFields `json:",embed"`
 	}{d.OrderText, dataFields(d)}, json.Deterministic(true))
-}
-
-// UnmarshalJSON reads order_id into OrderID or OrderText.
-func (d *Data) UnmarshalJSON(text []byte) error {
-	wire := struct {
-		OrderID jsontext.Value `json:"order_id"`
-		Rest    *dataFields    `json:",embed"`
-	}{Rest: (*dataFields)(d)}
-	if err := json.Unmarshal(text, &wire); err != nil || wire.OrderID == nil {
-		return err
-	}
-	if wire.OrderID.Kind() == '"' {
-		return json.Unmarshal(wire.OrderID, &d.OrderText)
-	}
-	return json.Unmarshal(wire.OrderID, &d.OrderID)
 }
 
 // testType is that of an event which an operator sends to see whether it arrives.

@@ -89,7 +89,7 @@ func newWorld(t *testing.T) *world {
 	accounts := map[string]purchase.Account{"sim": {Carrier: shop{}, Timeout: time.Second}}
 	buyer, err := box.Purchases.NewWorker(accounts)
 	require.NoError(t, err)
-	w := &world{t: t, db: db, box: box, buyer: buyer, voider: box.NewVoider(accounts), endpoints: NewEndpoints(db)}
+	w := &world{t: t, db: db, box: box, buyer: buyer, voider: box.NewVoider(accounts), endpoints: NewEndpoints(db, nil)}
 	w.sender = w.newSender(zaptest.NewLogger(t), loopback...)
 	w.exec(`INSERT INTO callers (caller_id) VALUES ('fulfilment'), ('returns')`)
 	return w

@@ -159,12 +159,12 @@ func TestEndpointSecretsStayEncrypted(t *testing.T) {
 	v := setup(t, Settings{}).signIn(caller.Admin)
 	keyring, err := webhook.ParseKeyring(strings.Repeat("A", 43) + "=")
 	require.NoError(t, err)
-	_, _, err = v.Webhooks.WithKeyring(keyring).Create(t.Context(), "shop", "https://example.com/1", nil)
+	_, _, err = webhook.NewEndpoints(v.owner, keyring).Create(t.Context(), "shop", "https://example.com/1", nil)
 	require.NoError(t, err)
 	form := []string{"caller", "shop", "url", "https://example.com/2"}
 	require.Contains(t, v.post("/webhooks/new", form...).requireStatus(t, http.StatusConflict).text(), webhook.KeysVariable)
 	for _, c := range v.consoles {
-		c.Webhooks = c.Webhooks.WithKeyring(keyring)
+		c.Webhooks = webhook.NewEndpoints(c.Records.DB, keyring)
 	}
 	v.secret(v.post("/webhooks/new", form...))
 	require.Equal(t, "2", v.value(`SELECT count(*) FROM webhook_endpoints WHERE encrypted`))

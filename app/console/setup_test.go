@@ -77,7 +77,7 @@ func setupAs(t *testing.T, settings Settings, grant func(role string) migrations
 	carriers, err := catalog.Load("../../carriers.yaml", func(string) string { return "" })
 	require.NoError(t, err)
 	f := &fixture{t: t, owner: owner, Config: Config{
-		Settings: settings, Outbox: records.ReadOnly(box), Keys: caller.New(pool, time.Now), Carriers: carriers, Webhooks: webhook.NewEndpoints(pool),
+		Settings: settings, Outbox: records.ReadOnly(box), Keys: caller.New(pool, time.Now), Carriers: carriers, Webhooks: webhook.NewEndpoints(pool, nil),
 		Sessions: session.Store{DB: pool}, Records: records.Store{DB: pool}, Lookups: records.Store{DB: pool}, Logger: logger, Now: time.Now,
 		Waves: wave.Service{DB: pool, Printer: printing.New(pool, box.Documents.Files)}, KeyTTL: time.Hour, Recovery: recovery.Store{DB: pool},
 	}}
@@ -88,7 +88,7 @@ func setupAs(t *testing.T, settings Settings, grant func(role string) migrations
 		f.replicas[i] = f.consoles[i].Mount(http.NotFoundHandler())
 	}
 	// The replicas keep the restricted role. Fixtures are written as the owner.
-	f.Keys, f.Webhooks, f.Records = caller.New(owner, time.Now), webhook.NewEndpoints(owner), records.Store{DB: owner}
+	f.Keys, f.Webhooks, f.Records = caller.New(owner, time.Now), webhook.NewEndpoints(owner, nil), records.Store{DB: owner}
 	f.exec(`INSERT INTO callers VALUES ('shop')`)
 	return f
 }

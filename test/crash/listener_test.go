@@ -30,7 +30,7 @@ func listen(w *world) *listener {
 	l.server = httptest.NewServer(l)
 	w.exec(`INSERT INTO callers (caller_id) VALUES ($1)`, w.caller)
 	var err error
-	_, l.secret, err = webhook.NewEndpoints(w.db).Create(ctx, w.caller, l.server.URL, nil)
+	_, l.secret, err = webhook.NewEndpoints(w.db, nil).Create(ctx, w.caller, l.server.URL, nil)
 	w.require().NoError(err)
 	return l
 }

@@ -41,7 +41,7 @@ func (c serveCommand) mountConsole(
 	web := console.New(console.Config{
 		Settings: c.Console, ClientSecret: p.Getenv("WAYBILL_OIDC_CLIENT_SECRET"),
 		Outbox: cfg.Outbox, Orders: cfg.Orders, Settler: cfg.Settler, Keys: cfg.Keys, Carriers: cfg.Carriers,
-		Webhooks: webhook.NewEndpoints(reports).WithKeyring(keyring),
+		Webhooks: webhook.NewEndpoints(reports, keyring),
 		Books:    cfg.Books, Entries: entries, KeyTTL: c.KeyTTL, Recovery: recovery.Store{DB: pool},
 		Sessions: session.Store{DB: pool}, Lookups: records.Store{DB: pool}, Records: records.Store{DB: reports},
 		Waves:  wave.Service{DB: reports, Printer: cfg.Printer},

@@ -77,7 +77,7 @@ func withEndpoints(p *command.Process, db service.Database, do func(context.Cont
 		return err
 	}
 	return oneshot.WithPool(p, db, func(pool *pgxpool.Pool) error {
-		return do(audit.Flags{}.Context(p.Ctx), webhook.NewEndpoints(pool).WithKeyring(keyring))
+		return do(audit.Flags{}.Context(p.Ctx), webhook.NewEndpoints(pool, keyring))
 	})
 }
 

@@ -46,7 +46,7 @@ func (c doctorCommand) checkKafka(p *command.Process, r *report) {
 }
 
 func enabledTopics(ctx context.Context, pool *pgxpool.Pool) (topics []string, err error) {
-	endpoints, err := webhook.NewEndpoints(pool).List(ctx)
+	endpoints, err := webhook.NewEndpoints(pool, nil).List(ctx)
 	for _, e := range endpoints {
 		if e.DisabledAt == nil && e.Topic() != "" && !slices.Contains(topics, e.Topic()) {
 			topics = append(topics, e.Topic())
