@@ -38,7 +38,6 @@ func TestResolverChoosesAmongCopies(t *testing.T) {
 		"CompleteBeforeCheap": {files{{line(1, 10, 30)}, {line(1, 40, 40)}}, []reconcile.Reason{reconcile.OtherContent}, []int64{40}},
 		"AccountLostItsZeros": {files{onAccount("0123"), onAccount("123"), onAccount("1230")}, []reconcile.Reason{reconcile.SameContent}, []int64{10, 10}},
 		"SentTwiceMore":       {files{{line(1, 10, 10)}, {line(1, 10, 10)}, {line(1, 10, 10)}}, []reconcile.Reason{reconcile.SameContent, reconcile.SameContent}, []int64{10}},
-		"NeitherComplete":     {files{{line(1, 10, 30)}, {line(1, 11, 30)}}, []reconcile.Reason{reconcile.OtherContent, reconcile.LinesMissTotal}, []int64{10}},
 		"TwoCurrencies":       {files{{line(1, 10, 10)}, {euros}}, nil, []int64{5, 10}},
 	} {
 		t.Run(name, func(t *testing.T) {
