@@ -183,7 +183,7 @@ func TestList(t *testing.T) {
 		for more := true; more; {
 			var found []query.Intent
 			var err error
-			found, more, err = b.box.AllIntents(t.Context(), query.IntentFilter{}, page)
+			found, more, err = b.box.AnyIntents(t.Context(), query.IntentFilter{InDoubt: true}, page)
 			require.NoError(t, err)
 			require.Len(t, found, 1)
 			require.Equal(t, string("aabbcc"[len(listed)]), found[0].CallerID)
@@ -191,7 +191,7 @@ func TestList(t *testing.T) {
 			listed = append(listed, page.After)
 		}
 		require.Equal(t, want, listed)
-		_, _, err := b.box.AllIntents(t.Context(), query.IntentFilter{}, query.Page{Limit: 1, After: uuid.New()})
+		_, _, err := b.box.AnyIntents(t.Context(), query.IntentFilter{InDoubt: true}, query.Page{Limit: 1, After: uuid.New()})
 		require.ErrorIs(t, err, query.ErrNoSuchPlace)
 	})
 }
@@ -237,7 +237,7 @@ func TestListsReadAnIndex(t *testing.T) {
 			return err
 		},
 		"label_intents_in_doubt of all callers": func(p query.Page) error {
-			_, _, err := b.box.AllIntents(t.Context(), query.IntentFilter{}, p)
+			_, _, err := b.box.AnyIntents(t.Context(), query.IntentFilter{InDoubt: true}, p)
 			return err
 		},
 		"label_intents_parcel": func(p query.Page) error {

@@ -149,12 +149,6 @@ func (r *Reader) Intents(ctx context.Context, callerID string, f IntentFilter, p
 	return r.intents(ctx, &callerID, f, page)
 }
 
-// AllIntents returns a page of the intents in doubt of all callers, caller by caller.
-func (r *Reader) AllIntents(ctx context.Context, f IntentFilter, page Page) ([]Intent, bool, error) {
-	f.InDoubt = true
-	return r.AnyIntents(ctx, f, page)
-}
-
 // AnyIntents returns a page of the intents of all callers, in any state.
 func (r *Reader) AnyIntents(ctx context.Context, f IntentFilter, page Page) ([]Intent, bool, error) {
 	return r.intents(ctx, nil, f, page)
