@@ -155,7 +155,7 @@ func TestOnlyTheAPILimitsStringsAndStyles(t *testing.T) {
 }
 
 // A [invoice.FileError] would be stored as the reading of the file, which then would not be read again.
-func TestAMissingTemporaryFolderIsNoFaultOfAWorkbook(t *testing.T) { //nolint:paralleltest // TMPDIR belongs to the whole process.
+func TestAMissingTemporaryFolderIsNoFaultOfAWorkbook(t *testing.T) {
 	file, folder := book(t, false, map[string]any{"A1": "x"}), t.TempDir()
 	t.Setenv("TMPDIR", folder)
 	require.Equal(t, "x\n", text(t, file))

@@ -10,7 +10,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 	"github.com/tidwall/gjson"
 
@@ -135,7 +134,7 @@ func TestStoredOrdersGetTheCurrentEncoding(t *testing.T) {
 					// FedEx reads an export filing by the rules of the country of origin, so a US exemption is omitted elsewhere.
 					foreignFiling := kind == "fedex" && s.ShipFrom.Country != "US" && s.Customs != nil && text == folded(s.Customs.ExportFiling.Exemption)
 					if strings.Contains(sentBefore, text) && !foreignFiling {
-						assert.Contains(t, sentNow, text, "the order has lost a value")
+						require.Contains(t, sentNow, text, "the order has lost a value")
 					}
 				}
 				var replaced bool

@@ -19,7 +19,7 @@ import (
 	"waybill/reconcile/evaluate"
 )
 
-type databaseFlags struct {
+type databaseFlags struct { //nolint:recvcheck // Only kong's hook changes the flags.
 	URL string `name:"database-url" env:"DATABASE_URL" placeholder:"postgres://USER:PASSWORD@HOST/NAME" help:"The Postgres primary. Commands that only print stored data also work on a replica."`
 
 	readOnly  bool
