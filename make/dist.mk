@@ -1,6 +1,6 @@
 PREFIX ?= /usr/local
 PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64
-NFPM_VERSION := v2.49.2
+NFPM_VERSION := v2.49.1
 NFPM := $(CACHE)/nfpm-$(NFPM_VERSION)/nfpm
 
 ##@ Package
