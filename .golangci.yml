@@ -3,7 +3,7 @@ version: "2"
 
 run:
   timeout: 10m
-  build-tags: [compat, ha, helm, install, integration, kcat, objects]
+  build-tags: [compat, drills, ha, helm, install, integration, kcat, objects]
 
 formatters:
   enable:

@@ -1,7 +1,7 @@
-# The commits of releases 0.1 to 0.7.0, oldest first. Their programs, clients, configuration and data must keep working.
-# Only the previous release can run beside this build, whichever releases a command selects with RELEASES=.
-PREVIOUS_COMMIT := 313967a8
-RELEASES := d895741 65a87fb e30978c4 e7ae5a9f 7c22a901 eb30429c $(PREVIOUS_COMMIT)
+# The commits of releases 0.1 to 0.8.0, oldest first. This build must open the data of each.
+# It is compared with the previous release only, whichever releases a command selects with RELEASES=.
+PREVIOUS_COMMIT := 4a24100c
+RELEASES := d895741 65a87fb e30978c4 e7ae5a9f 7c22a901 eb30429c 313967a8 $(PREVIOUS_COMMIT)
 RELEASE_TREES := $(RELEASES:%=$(CACHE)/release-%)
 
 # Without the history, the tests that need the previous release skip themselves.
@@ -14,14 +14,14 @@ OASDIFF_VERSION := v1.46.0
 APIDIFF := $(CACHE)/apidiff-$(APIDIFF_VERSION)/apidiff
 OASDIFF := $(CACHE)/oasdiff-$(OASDIFF_VERSION)/oasdiff
 
-compat: build seaweed $(RELEASE_TREES) $(APIDIFF) $(OASDIFF) $(BUF) ## Upgrade from each release; compare its behaviour, Go API, contracts and settings (RELEASES=)
+compat: build seaweed $(RELEASE_TREES) $(APIDIFF) $(OASDIFF) $(BUF) ## Open the data of each release; compare behaviour, contracts, settings and the Go client with the previous one (RELEASES=)
 	RELEASE_TREES="$(RELEASE_TREES)" APIDIFF=$(APIDIFF) OASDIFF=$(OASDIFF) BUF=$(BUF) \
-		$(WITH_POSTGRES) go test -vet=off -tags compat -count=1 -parallel 8 -timeout 30m -skip TestDrills $(TESTFLAGS) ./test/compat
+		$(WITH_POSTGRES) go test -vet=off -tags compat -count=1 -parallel 8 -timeout 30m -skip= $(TESTFLAGS) ./test/compat
 	RELEASE_TREES="$(RELEASE_TREES)" $(WITH_POSTGRES) go test -vet=off -tags compat -count=1 -run TestReleasedRoles ./test/e2e
 
-drills: build seaweed $(RELEASE_TREES) $(PG_PREFIX)/bin/postgres $(PROMETHEUS) ## Rehearse outages with their alerts, restores, copies, upgrades, changes of settings and a wave after a quiet day
-	RELEASE_TREES="$(RELEASE_TREES)" UPGRADE_BIN=$(PG_PREFIX)/bin PROMTOOL=$(PROMETHEUS)/usr/bin/promtool \
-		$(WITH_POSTGRES) go test -vet=off -tags compat -count=1 -parallel 7 -timeout 30m -run TestDrills $(TESTFLAGS) ./test/compat
+drills: build seaweed $(PG_PREFIX)/bin/postgres $(PROMETHEUS) ## Rehearse outages with their alerts, restores, copies, upgrades, changes of settings and a wave after a quiet day
+	UPGRADE_BIN=$(PG_PREFIX)/bin PROMTOOL=$(PROMETHEUS)/usr/bin/promtool \
+		$(WITH_POSTGRES) go test -vet=off -tags drills -count=1 -parallel 7 -timeout 30m -skip= $(TESTFLAGS) ./test/drills
 ifeq ($(filter test-race test-long,$(ALL_SUITES)),)
 	$(WITH_POSTGRES) go test -vet=off -count=1 -run ReadsTheBacklog ./outbox ./app/worker/riverpatch
 endif

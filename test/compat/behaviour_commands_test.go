@@ -13,13 +13,14 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"waybill/test/stack"
 	"waybill/test/testdb"
 	"waybill/test/testfile"
 )
 
 // try runs a command of the waybill program without a terminal. It counts as carried out if it exits with the given status.
-func (s *stack) try(status int, args ...string) outcome {
-	cmd := s.command(s.tree, "waybill", args...)
+func (s *installation) try(status int, args ...string) outcome {
+	cmd := s.Command(s.Tree, "waybill", args...)
 	out, err := cmd.CombinedOutput()
 	o := outcome{response: fmt.Sprintf("%v: %s", err, out)}
 	if cmd.ProcessState.ExitCode() == status {
@@ -31,10 +32,10 @@ func (s *stack) try(status int, args ...string) outcome {
 // observeInit sets up every kind of account with all flags, without each contact, and without random other flags.
 func (b behaviour) observeInit(t *testing.T, tree string) {
 	t.Helper()
-	sim, random := startSimulator(t, simKind), rand.New(rand.NewPCG(82, 2))
-	s := &stack{t: t, tree: tree, env: []string{"DATABASE_URL=" + testdb.Empty(t)}}
+	sim, random := stack.StartSimulator(t, stack.SimKind), rand.New(rand.NewPCG(82, 2))
+	s := &installation{&stack.Stack{T: t, Tree: tree, Env: []string{"DATABASE_URL=" + testdb.Empty(t)}}}
 	for name := range strings.FieldsSeq("CONNECTOR_SECRET EASYPOST_API_KEY EASYSHIP_TOKEN FEDEX_SECRET_KEY SHIPENGINE_API_KEY UPS_CLIENT_SECRET USPS_CLIENT_SECRET") {
-		s.env = append(s.env, name+"=s3cret")
+		s.Env = append(s.Env, name+"=s3cret")
 	}
 	const sender = `--sender-phone=6175550100 --sender-email=dock@example.org --sender-name=Dispatch --sender-company=Depot
 		--sender-street=Millgate --sender-city=Boston --sender-state=MA --sender-postal-code=02134 --sender-country=US --currency=USD `
@@ -50,7 +51,7 @@ func (b behaviour) observeInit(t *testing.T, tree string) {
 	} {
 		flags := strings.Fields(sender + account.flags)
 		run := func(flags []string) outcome {
-			return s.try(0, append([]string{"init", t.TempDir(), "--carrier", account.kind, "--base-url", sim.url + account.path}, flags...)...)
+			return s.try(0, append([]string{"init", t.TempDir(), "--carrier", account.kind, "--base-url", sim.URL + account.path}, flags...)...)
 		}
 		complete := run(flags)
 		require.NotEmpty(t, complete.done, complete.response)
@@ -64,22 +65,22 @@ func (b behaviour) observeInit(t *testing.T, tree string) {
 // observeScript runs the commands in testdata/script.txt on an installation with one label and its invoice.
 func (b behaviour) observeScript(t *testing.T, tree string) {
 	t.Helper()
-	sim := startSimulator(t, simKind)
-	s := newStack(t, tree, sim.carriersFile)
-	s.restart(tree)
-	invoice := invoiceFor(t, "2015-03-09", s.finish(simKind.order(1), http.StatusCreated))
-	s.query(`UPDATE labels SET bought_at = '2015-03-02T12:00:00Z' RETURNING ''`)
+	sim := stack.StartSimulator(t, stack.SimKind)
+	s := newInstallation(t, tree, sim.CarriersFile)
+	s.Restart(tree)
+	invoice := stack.InvoiceFor(t, "2015-03-09", s.Finish(stack.SimKind.Order(1), http.StatusCreated))
+	s.Query(`UPDATE labels SET bought_at = '2015-03-02T12:00:00Z' RETURNING ''`)
 	value := func(name string) string {
 		if name == "FINDING" {
-			return strings.Join(s.query(`SELECT finding_id FROM findings`), " ")
+			return strings.Join(s.Query(`SELECT finding_id FROM findings`), " ")
 		}
-		return map[string]string{"INVOICE": invoice, "DIR": t.TempDir(), "URL": sim.url}[name]
+		return map[string]string{"INVOICE": invoice, "DIR": t.TempDir(), "URL": sim.URL}[name]
 	}
 	for line := range strings.Lines(testfile.Read(t, "testdata/script.txt")) {
 		var status int
 		if _, err := fmt.Sscan(line, &status); err == nil {
 			o := s.try(status, strings.Fields(os.Expand(line, value))[1:]...)
-			if b["command "+line] = o; tree == current && o.done == nil {
+			if b["command "+line] = o; o.done == nil {
 				t.Errorf("%s%s", line, o.response)
 			}
 		}

@@ -13,6 +13,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"github.com/tidwall/gjson"
+
+	"waybill/test/stack"
 )
 
 // observeEvents records the events that a webhook endpoint receives for each way in which an order or a void ends.
@@ -26,24 +28,24 @@ func (b behaviour) observeEvents(t *testing.T, tree string) {
 		received[gjson.GetBytes(body, "data.order_id").Int()][r.Header.Get("Webhook-Id")] = gjson.GetBytes(body, "type").Str
 	}))
 	t.Cleanup(endpoint.Close)
-	sim := startSimulator(t, trackedKind)
-	s := newStack(t, tree, sim.carriersFile)
-	s.run(0, "api", "webhooks", "create", "--caller=shop", "--url", endpoint.URL)
-	s.restart(tree)
+	sim := stack.StartSimulator(t, trackedKind)
+	s := newInstallation(t, tree, sim.CarriersFile)
+	s.Run(0, "api", "webhooks", "create", "--caller=shop", "--url", endpoint.URL)
+	s.Restart(tree)
 
 	settle := func() {
-		s.awaitTrue(`NOT EXISTS (SELECT FROM labels WHERE void_state = 'requested') AND NOT EXISTS (SELECT FROM webhook_deliveries WHERE state = 'due')`)
+		s.AwaitTrue(`NOT EXISTS (SELECT FROM labels WHERE void_state = 'requested') AND NOT EXISTS (SELECT FROM webhook_deliveries WHERE state = 'due')`)
 	}
-	twice := func(path func(response) string) func(response) {
-		return func(label response) {
+	twice := func(path func(stack.Response) string) func(stack.Response) {
+		return func(label stack.Response) {
 			for range 2 {
-				s.send(http.MethodDelete, s.url+path(label), order{})
+				s.Send(http.MethodDelete, s.URL+path(label), stack.Order{})
 				settle()
 			}
 		}
 	}
-	void, cancel := twice(func(label response) string { return label.location }), twice(intentPath)
-	bought := func(steps ...func(response)) func(int) {
+	void, cancel := twice(func(label stack.Response) string { return label.Location }), twice(intentPath)
+	bought := func(steps ...func(stack.Response)) func(int) {
 		return func(id int) {
 			label := s.buyVersion(id, 1)
 			for _, step := range steps {
@@ -51,17 +53,20 @@ func (b behaviour) observeEvents(t *testing.T, tree string) {
 			}
 		}
 	}
-	refuse := func(response) { sim.refuseVoids.Store(true) }
-	scan := func(label response) { s.scan(sim, label) }
-	scanUnnoticed := func(label response) {
-		s.await("the first check is over", func() bool { return s.scanState(label) == "not_scanned" })
-		require.NoError(t, sim.Scan(label.field("tracking_no")))
+	refuse := func(stack.Response) { sim.RefuseVoids.Store(true) }
+	scan := func(label stack.Response) { s.scan(sim, label) }
+	scanUnnoticed := func(label stack.Response) {
+		s.Await("the first check is over", func() bool { return s.scanState(label) == "not_scanned" })
+		require.NoError(t, sim.Scan(label.Field("tracking_no")))
 	}
 	for i, c := range []struct {
 		name string
 		play func(id int)
 	}{
-		{"a refused order", func(id int) { sim.refuseNext(simKind); s.finish(simKind.order(id), http.StatusUnprocessableEntity) }},
+		{"a refused order", func(id int) {
+			sim.RefuseNext(stack.SimKind)
+			s.Finish(stack.SimKind.Order(id), http.StatusUnprocessableEntity)
+		}},
 		{"a void", bought(void)},
 		{"a refused void", bought(refuse, void)},
 		{"a cancellation", bought(cancel)},
@@ -74,7 +79,7 @@ func (b behaviour) observeEvents(t *testing.T, tree string) {
 		mu.Lock()
 		received[int64(i+1)] = events
 		mu.Unlock()
-		sim.refuseVoids.Store(false)
+		sim.RefuseVoids.Store(false)
 		c.play(i + 1)
 		settle()
 

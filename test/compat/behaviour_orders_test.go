@@ -15,12 +15,13 @@ import (
 	"github.com/tidwall/gjson"
 
 	"waybill/order/ordertest"
+	"waybill/test/stack"
 	"waybill/test/testfile"
 )
 
 // sample is an order of the corpus.
 type sample struct {
-	order
+	stack.Order
 
 	name string
 	// sold is false if the simulator lacks one of the order's services, so that only its acceptance can be compared.
@@ -56,8 +57,8 @@ func drawCorpus(t *testing.T) (corpus []sample) {
 		}
 		kept[group] = true
 		id := len(corpus) + 1
-		s := sample{order{fmt.Sprint("key-", id), o.Body(id)}, fmt.Sprint(id, " ", strings.Join(routes, " "), " ", trait), sold}
-		s.order = withTrait(t, random, s.order, trait)
+		s := sample{stack.Order{Key: fmt.Sprint("key-", id), Body: o.Body(id)}, fmt.Sprint(id, " ", strings.Join(routes, " "), " ", trait), sold}
+		s.Order = withTrait(t, random, s.Order, trait)
 		corpus = append(corpus, s)
 	}
 	return corpus
@@ -87,21 +88,21 @@ func drawTrait(random *rand.Rand, o *ordertest.Order) string {
 }
 
 // withTrait makes the changes that the generator of orders has no field for.
-func withTrait(t *testing.T, random *rand.Rand, o order, trait string) order {
+func withTrait(t *testing.T, random *rand.Rand, o stack.Order, trait string) stack.Order {
 	t.Helper()
 	switch trait {
 	case "no-phone":
-		return o.with("ship_from", `{"name": "Dispatch", "street1": "1 Dock Road", "city": "Reno", "state": "NV", "postal_code": "89501", "country": "US"}`)
+		return o.With("ship_from", `{"name": "Dispatch", "street1": "1 Dock Road", "city": "Reno", "state": "NV", "postal_code": "89501", "country": "US"}`)
 	case "address":
 		address, err := json.Marshal(randomOrder(random)["ship_to"])
 		require.NoError(t, err)
-		return o.with("ship_to", string(address))
+		return o.With("ship_to", string(address))
 	case "option":
-		options := []order{
-			o.with("signature", `"adult"`), o.with("return", "true"), o.with("references", `["PO-4471", "INV-9920"]`),
-			o.with("insured_value", `{"amount_cents": 20000, "currency": "USD"}`), o.with("max_cost_cents", "20000"),
-			o.with("label_format", `"pdf"`), o.without("dimensions_mm"), o.with("ship_to.residential", "true"),
-			o.with("customs", customs).with("ship_to", gjson.Get(exportOrder(0).body, "ship_to").Raw),
+		options := []stack.Order{
+			o.With("signature", `"adult"`), o.With("return", "true"), o.With("references", `["PO-4471", "INV-9920"]`),
+			o.With("insured_value", `{"amount_cents": 20000, "currency": "USD"}`), o.With("max_cost_cents", "20000"),
+			o.With("label_format", `"pdf"`), o.Without("dimensions_mm"), o.With("ship_to.residential", "true"),
+			o.With("customs", stack.Customs).With("ship_to", gjson.Get(stack.ExportOrder(0).Body, "ship_to").Raw),
 		}
 		return options[random.IntN(len(options))]
 	}
@@ -111,61 +112,61 @@ func withTrait(t *testing.T, random *rand.Rand, o order, trait string) order {
 // observeOrders quotes and orders the corpus, and then lets a worker buy it.
 func (b behaviour) observeOrders(t *testing.T, tree string) {
 	t.Helper()
-	sim := startSimulator(t, simKind)
-	accounts := sim.allKindsYAML()
+	sim := stack.StartSimulator(t, stack.SimKind)
+	accounts := allKindsYAML(sim)
 	for _, name := range []string{"UPS", "FedEx"} {
 		accounts += fmt.Sprintf("  - {name: easypost-%s, kind: easypost, base_url: %q, secret_env: CARRIER_SECRET, options: {carrier: %s}}\n",
-			strings.ToLower(name), sim.url+"/easypost/v2", name)
+			strings.ToLower(name), sim.URL+"/easypost/v2", name)
 	}
-	s := newStack(t, tree, testfile.Temp(t, "carriers.yaml", accounts))
-	s.start("api", "serve")
+	s := newInstallation(t, tree, testfile.Temp(t, "carriers.yaml", accounts))
+	s.Start("api", "serve")
 	var pending []sample
 	for i, c := range drawCorpus(t) {
-		b["quote of order "+c.name] = s.quote(c.order)
+		b["quote of order "+c.name] = s.quote(c.Order)
 		if i%10 == 0 {
-			b["quote of all accounts "+c.name] = s.quote(c.without("order_id").without("carrier").without("service").without("failover"))
+			b["quote of all accounts "+c.name] = s.quote(c.Without("order_id").Without("carrier").Without("service").Without("failover"))
 		}
-		got := s.post(c.order)
-		if got.status != http.StatusAccepted {
-			require.Equal(t, http.StatusBadRequest, got.status, got.body)
-			b["order "+c.name] = outcome{response: got.body}
+		got := s.Post(c.Order)
+		if got.Status != http.StatusAccepted {
+			require.Equal(t, http.StatusBadRequest, got.Status, got.Body)
+			b["order "+c.name] = outcome{response: got.Body}
 			continue
 		}
 		if b["order "+c.name] = (outcome{done: []string{"accepted"}}); c.sold {
 			pending = append(pending, c)
 		} else {
-			require.Equal(t, http.StatusOK, s.send(http.MethodDelete, s.url+"/v1/intents/"+got.field("intent_id"), order{}).status)
+			require.Equal(t, http.StatusOK, s.Send(http.MethodDelete, s.URL+"/v1/intents/"+got.Field("intent_id"), stack.Order{}).Status)
 		}
 	}
-	s.start("worker")
+	s.Start("worker")
 	// The simulator injects no faults, so an order whose call has failed would fail again.
-	s.awaitTrue(`NOT EXISTS (SELECT FROM label_intents AS i WHERE finished_at IS NULL AND NOT EXISTS (
+	s.AwaitTrue(`NOT EXISTS (SELECT FROM label_intents AS i WHERE finished_at IS NULL AND NOT EXISTS (
 		SELECT FROM carrier_calls WHERE intent_id = i.intent_id AND outcome IN ('unknown', 'not_bought')))`)
 	bought := 0
 	for _, c := range pending {
-		got := s.post(c.order)
-		o := outcome{done: []string{"accepted"}, response: got.body}
-		if got.status == http.StatusCreated {
+		got := s.Post(c.Order)
+		o := outcome{done: []string{"accepted"}, response: got.Body}
+		if got.Status == http.StatusCreated {
 			o.done, bought = append(o.done, "bought"), bought+1
 		}
 		b["order "+c.name] = o
 	}
 	t.Logf("%d of %d orders were bought", bought, len(pending))
 	require.Greater(t, bought, 100)
-	s.stop()
+	s.Stop()
 }
 
-func (s *stack) quote(o order) outcome {
-	s.t.Helper()
-	got := s.send(http.MethodPost, s.url+"/v1/rates", o)
-	if got.status != http.StatusOK {
-		return outcome{response: got.body}
+func (s *installation) quote(o stack.Order) outcome {
+	s.T.Helper()
+	got := s.Send(http.MethodPost, s.URL+"/v1/rates", o)
+	if got.Status != http.StatusOK {
+		return outcome{response: got.Body}
 	}
 	quoted := outcome{done: []string{"accepted"}, byAccount: map[string]string{}}
-	for _, rate := range gjson.Get(got.body, "rates").Array() {
+	for _, rate := range gjson.Get(got.Body, "rates").Array() {
 		quoted.done = append(quoted.done, fmt.Sprintf("rate %s at %s", rate.Get("service"), rate.Get("carrier")))
 	}
-	for _, failure := range gjson.Get(got.body, "errors").Array() {
+	for _, failure := range gjson.Get(got.Body, "errors").Array() {
 		quoted.byAccount[failure.Get("carrier").Str] += failure.Raw
 	}
 	return quoted

@@ -5,35 +5,14 @@ package compat
 import (
 	"fmt"
 	"maps"
-	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/require"
-)
 
-// exceptions lists what a release carried out and this build does not, as patterns for the lines of [behaviour.lostBy].
-// An entry is allowed only if the earlier result was wrong, was unlawful, charged the wrong party or was certain to fail.
-var exceptions = []struct{ release, pattern, reason string }{
-	{
-		"e7ae5a9f", `^quote of all accounts .* billing.*belongs to one carrier`,
-		"It sent a payer's account number to every carrier, where the number may be a stranger's.",
-	},
-	{
-		"e7ae5a9f", `^quote .* (billing|packaging).*: rate .*(skips this alternative|has its own codes)`,
-		"It quoted a payer's number or a packaging code at an account where the value means something else.",
-	},
-	{
-		"e7ae5a9f", `^quote of all accounts .*: rate (LIBRARY|MEDIA)_MAIL at usps`,
-		"These services are lawful only for certain contents, so a quote must name them.",
-	},
-	{
-		"7c22a901", `^(order|quote) .* goods: .*includes loose batteries`,
-		"It sent loose batteries to UPS and FedEx undeclared, on the evidence of a source that refuses them.",
-	},
-}
+	"waybill/test/stack"
+)
 
 // behaviour is what one build did with the corpus, by the description of each case.
 type behaviour map[string]outcome
@@ -66,81 +45,43 @@ func (b behaviour) only(prefix string) behaviour {
 	return b
 }
 
-// unexcused removes the lines that an exception covers. It also returns the exceptions that cover none.
-func unexcused(release string, lost []string) (rest, unused []string) {
-	for _, e := range exceptions {
-		if e.release != release {
-			continue
-		}
-		before := len(lost)
-		if lost = slices.DeleteFunc(lost, regexp.MustCompile(e.pattern).MatchString); len(lost) == before {
-			unused = append(unused, e.reason)
-		}
-	}
-	return lost, unused
-}
-
-// TestBehaviour sends one seeded corpus of orders, quotes and commands to this build and to the releases from 0.4 on.
-// This build must carry out everything that a release did, and send the same events.
+// TestBehaviour sends one seeded corpus of orders, quotes and commands to this build and to the previous release.
+// This build must carry out everything that the release did, and send the same events.
 func TestBehaviour(t *testing.T) {
 	t.Parallel()
-	trees := slices.DeleteFunc(releaseTrees(t), func(tree string) bool { return !includes(t, tree, "e7ae5a9f") })
-	observed := map[string]behaviour{}
-	var mu sync.Mutex
-	t.Run("Observe", func(t *testing.T) {
-		for _, tree := range append(slices.Clone(trees), current) {
-			t.Run(commit(tree), func(t *testing.T) {
+	before, now := behaviour{}, behaviour{}
+	observed := t.Run("Observe", func(t *testing.T) {
+		observe := func(name, tree string, b behaviour) {
+			t.Run(name, func(t *testing.T) {
 				t.Parallel()
-				b := behaviour{}
 				b.observeOrders(t, tree)
 				b.observeInit(t, tree)
 				b.observeScript(t, tree)
 				b.observeEvents(t, tree)
-				mu.Lock()
-				defer mu.Unlock()
-				observed[commit(tree)] = b
 			})
 		}
+		observe("PreviousRelease", stack.PreviousTree(t), before)
+		observe("ThisBuild", stack.Current, now)
 	})
-	require.Len(t, observed, len(trees)+1)
-	for _, tree := range trees {
-		lost, unused := unexcused(commit(tree), observed[commit(tree)].lostBy(observed[commit(current)]))
-		if commit(tree) != "eb30429c" { // That release lacks two events, as a test below shows.
-			require.Empty(t, observed[commit(current)].only("events").lostBy(observed[commit(tree)]), "events that %s did not send", commit(tree))
-		}
-		if len(lost)+len(unused) > 0 {
-			t.Errorf("lost since %s:\n%s\nexceptions that are not needed: %q", commit(tree), strings.Join(lost, "\n"), unused)
-		}
+	require.True(t, observed)
+	require.Empty(t, before.lostBy(now))
+	require.Empty(t, now.only("events").lostBy(before), "events that the release did not send")
+
+	// The comparison must notice one lost result of any kind, such as an order that is accepted but no longer bought.
+	for _, c := range []struct{ prefix, result string }{
+		{"order", "accepted"},
+		{"order", "bought"},
+		{"quote of order", "rate ground at sim"},
+		{"quote of all accounts", "rate ground at sim"},
+		{"init", "succeeded"},
+		{"command", "succeeded"},
+		{"events", "label.voided"},
+	} {
+		names := slices.Sorted(maps.Keys(before.only(c.prefix)))
+		i := slices.IndexFunc(names, func(name string) bool { return slices.Contains(before[name].done, c.result) })
+		require.GreaterOrEqual(t, i, 0, "the corpus has no %s with the result %q", c.prefix, c.result)
+		broken := maps.Clone(now)
+		broken[names[i]] = outcome{done: slices.DeleteFunc(slices.Clone(now[names[i]].done), func(done string) bool { return done == c.result })}
+		require.NotEmpty(t, before.lostBy(broken), "%s without %q", names[i], c.result)
 	}
-
-	t.Run("FindsTheEventsThatRelease060Lost", func(t *testing.T) {
-		t.Parallel()
-		if observed["eb30429c"] == nil {
-			t.Skip("RELEASES lacks that release")
-		}
-		lost := observed[commit(current)].only("events").lostBy(observed["eb30429c"])
-		require.Len(t, lost, 2)
-		for _, line := range lost {
-			require.Regexp(t, `^events of a cancellation .*scan.*: label.void_refused before`, line)
-		}
-	})
-
-	// Release 0.5.0 refused some of what 0.4 carried out, so the comparison must fail for that pair.
-	t.Run("FindsTheBreaksOfRelease050", func(t *testing.T) {
-		t.Parallel()
-		if observed["e7ae5a9f"] == nil || observed["7c22a901"] == nil {
-			t.Skip("RELEASES lacks one of the two releases")
-		}
-		lost, _ := unexcused("e7ae5a9f", observed["e7ae5a9f"].lostBy(observed["7c22a901"]))
-		t.Logf("%d results were lost in %d cases", len(lost), len(observed["e7ae5a9f"]))
-		for _, pattern := range []string{
-			`^order \d+ usps/\S+ .*shipengine/.* no-phone.*: bought .*/ship_from/phone`,
-			`^order \d+ shipengine/.* no-phone.*: bought .*/ship_from/phone`,
-			`^init shipengine without --sender-phone: `,
-			`^order .* billing.*: bought .*/billing/account`,
-			`^order \d+ usps/\S+ .*shipengine/.* packaging.*: bought .*/packaging`,
-		} {
-			require.True(t, slices.ContainsFunc(lost, regexp.MustCompile(pattern).MatchString), pattern)
-		}
-	})
 }

@@ -14,6 +14,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"waybill/test/stack"
 )
 
 // sharedAccounts has a UPS account that is used through EasyPost, two accounts on one wallet, and two warehouses on one
@@ -88,14 +90,14 @@ func upsRow(values string) string {
 // testMisfiledInvoices upgrades a closed month in which the release booked three labels twice, because their invoices
 // were under other accounts. This build must correct that in the open month, and keep all that a person recorded.
 func testMisfiledInvoices(t *testing.T, released string) {
-	s := newStack(t, released, startSimulator(t, simKind).carriersFile)
-	s.query(sharedAccountLabels)
+	s := newInstallation(t, released, stack.StartSimulator(t, stack.SimKind).CarriersFile)
+	s.Query(sharedAccountLabels)
 	config := writeSharedAccounts(t)
-	s.run(1, "reconcile", "nightly", "--config", config, "--as-of=2015-03-31")
+	s.Run(1, "reconcile", "nightly", "--config", config, "--as-of=2015-03-31")
 
 	const unmatched = `kind IN ('billed_no_label', 'never_billed')`
 	decide := func(action string, count int, condition string) {
-		ids := s.query(`SELECT finding_id FROM findings WHERE ` + condition)
+		ids := s.Query(`SELECT finding_id FROM findings WHERE ` + condition)
 		require.Len(t, ids, count, "%s\n%s", condition, s.finance("findings list"))
 		s.finance(fmt.Sprintf("findings %s --actor=ann --why=reviewed %s", action, strings.Join(ids, " ")))
 	}
@@ -113,16 +115,16 @@ func testMisfiledInvoices(t *testing.T, released string) {
 	require.Equal(t, freight+bookedTwice, s.journalSums("2015-03")["current freight"])
 
 	recorded := func() string {
-		decisions := s.query(`SELECT concat_ws(' ', finding_id, carrier, kind, state, difference_cents) FROM findings WHERE NOT ` + unmatched + ` ORDER BY 1`)
+		decisions := s.Query(`SELECT concat_ws(' ', finding_id, carrier, kind, state, difference_cents) FROM findings WHERE NOT ` + unmatched + ` ORDER BY 1`)
 		return strings.Join(decisions, "\n") + s.finance("journal 2015-03", "journal 2015-03 --detail", "payments list", "disputes", "invoices")
 	}
 	before := recorded()
 
-	s.switchTo(current)
+	s.migrate()
 	require.Equal(t, before, recorded())
 	for _, flags := range []string{"--as-of=2015-04-01", "--as-of=2015-04-02", "--as-of=2015-04-02 --full"} {
-		s.run(0, "reconcile", append([]string{"nightly", "--config", config}, strings.Fields(flags)...)...)
-		require.Equal(t, slices.Repeat([]string{"cleared"}, 6), s.query(`SELECT state FROM findings WHERE `+unmatched), flags)
+		s.Run(0, "reconcile", append([]string{"nightly", "--config", config}, strings.Fields(flags)...)...)
+		require.Equal(t, slices.Repeat([]string{"cleared"}, 6), s.Query(`SELECT state FROM findings WHERE `+unmatched), flags)
 		require.Equal(t, before, recorded(), flags)
 	}
 	s.finance("close 2015-04 --actor=ann")
@@ -147,16 +149,16 @@ func writeSharedAccounts(t *testing.T) string {
 }
 
 // journalSums returns a month's debits less credits in cents, by period and ledger account. It omits sums of zero.
-func (s *stack) journalSums(month string) map[string]int {
-	s.t.Helper()
+func (s *installation) journalSums(month string) map[string]int {
+	s.T.Helper()
 	rows, err := csv.NewReader(strings.NewReader(s.finance("journal " + month))).ReadAll()
-	require.NoError(s.t, err)
+	require.NoError(s.T, err)
 	sums := map[string]int{}
 	for _, row := range rows[1:] {
 		field := func(name string) string { return row[slices.Index(rows[0], name)] }
 		for side, sign := range map[string]int{"debit": 1, "credit": -1} {
 			cents, err := strconv.Atoi(strings.Replace(field(side), ".", "", 1))
-			require.NoError(s.t, err)
+			require.NoError(s.T, err)
 			sums[field("period")+" "+field("ledger_account")] += sign * cents
 		}
 	}
@@ -167,33 +169,33 @@ func (s *stack) journalSums(month string) map[string]int {
 // testSharedAccountsAndDecisionsByCause upgrades after the release has matched invoices across shared billing accounts,
 // and a person has decided every finding by its cause. A full evaluation by this build must change nothing.
 func testSharedAccountsAndDecisionsByCause(t *testing.T, released string) {
-	s := newStack(t, released, startSimulator(t, simKind).carriersFile)
-	s.query(sharedAccountLabels)
+	s := newInstallation(t, released, stack.StartSimulator(t, stack.SimKind).CarriersFile)
+	s.Query(sharedAccountLabels)
 	night := []string{"nightly", "--config", writeSharedAccounts(t), "--as-of=2015-03-31", "--full"}
-	s.run(1, "reconcile", night...)
-	require.Empty(t, s.query(`SELECT kind FROM findings WHERE kind IN ('billed_no_label', 'never_billed')`))
+	s.Run(1, "reconcile", night...)
+	require.Empty(t, s.Query(`SELECT kind FROM findings WHERE kind IN ('billed_no_label', 'never_billed')`))
 	decide := func(action, filter string) {
 		groups := strings.Fields(s.finance("findings groups " + filter))
 		s.finance(fmt.Sprintf("findings decide %s %s --digest=%s --actor=ann --why=reviewed", action, filter, groups[len(groups)-1]))
 	}
-	filters := s.query(`
+	filters := s.Query(`
 		SELECT DISTINCT format('--carrier=%s --cause=%s', carrier, cause) FROM findings WHERE severity <> 'info' AND cause <> '' ORDER BY 1`)
 	require.Greater(t, len(filters), 1, s.finance("findings groups"))
 	decide("dispute", filters[0])
 	for _, filter := range filters[1:] {
 		decide("ack", filter)
 	}
-	s.run(0, "reconcile", night...)
+	s.Run(0, "reconcile", night...)
 	s.finance("payments record U2 --amount=25.00 --date=2015-03-20 --reference=ACH-1 --actor=ann", "close 2015-03 --actor=ann")
 	books := func() string {
 		return s.finance("findings list --state=all", "findings groups --state=disputed", "invoices", "disputes", "journal 2015-03 --detail")
 	}
 	before := books()
 
-	s.switchTo(current)
+	s.migrate()
 	require.Equal(t, before, books())
-	s.run(0, "reconcile", night...)
+	s.Run(0, "reconcile", night...)
 	require.Equal(t, before, books())
 	decide("reopen", filters[0]+" --state=disputed")
-	s.run(1, "reconcile", night...)
+	s.Run(1, "reconcile", night...)
 }

@@ -11,34 +11,35 @@ import (
 	"github.com/stretchr/testify/require"
 	"github.com/tidwall/gjson"
 
+	"waybill/test/stack"
 	"waybill/test/testfile"
 )
 
 // newMarchBooks returns a stack of the release with a running API and one invoice. That invoice, I1 of March 2015, bills
 // 10.00 too much for a label.
-func newMarchBooks(t *testing.T, released string) *stack {
+func newMarchBooks(t *testing.T, released string) *installation {
 	t.Helper()
-	s := newStack(t, released, startSimulator(t, simKind).carriersFile)
-	s.useKey("labels:write,finance:read")
-	s.restart(released)
-	label := s.finish(simKind.order(1), http.StatusCreated)
-	s.query(`UPDATE labels SET bought_at = '2015-03-02T12:00:00Z' RETURNING ''`)
-	s.reconcileMarch(invoiceFor(t, "2015-03-09", label))
+	s := newInstallation(t, released, stack.StartSimulator(t, stack.SimKind).CarriersFile)
+	s.UseKey("labels:write,finance:read")
+	s.Restart(released)
+	label := s.Finish(stack.SimKind.Order(1), http.StatusCreated)
+	s.Query(`UPDATE labels SET bought_at = '2015-03-02T12:00:00Z' RETURNING ''`)
+	s.reconcileMarch(stack.InvoiceFor(t, "2015-03-09", label))
 	return s
 }
 
 // reconcileMarch imports a file, and expects findings that need review.
-func (s *stack) reconcileMarch(file string) {
-	s.t.Helper()
-	s.run(1, "reconcile", "run", "--carrier=sim", "--as-of=2015-03-31", "--out", s.t.TempDir(), file)
+func (s *installation) reconcileMarch(file string) {
+	s.T.Helper()
+	s.Run(1, "reconcile", "run", "--carrier=sim", "--as-of=2015-03-31", "--out", s.T.TempDir(), file)
 }
 
 // finance runs reconcile with each command line, and returns their joined output.
-func (s *stack) finance(commands ...string) string {
-	s.t.Helper()
+func (s *installation) finance(commands ...string) string {
+	s.T.Helper()
 	var outputs []string
 	for _, command := range commands {
-		outputs = append(outputs, s.run(0, "reconcile", strings.Fields(command)...))
+		outputs = append(outputs, s.Run(0, "reconcile", strings.Fields(command)...))
 	}
 	return strings.Join(outputs, "\n")
 }
@@ -47,10 +48,10 @@ func (s *stack) finance(commands ...string) string {
 // without an invoice line. This build must derive the same amounts from them, and be able to undo them.
 func testAllocations(t *testing.T, released string) {
 	s, h := newMarchBooks(t, released), newHistory()
-	finding := s.query(`SELECT finding_id FROM findings`)[0]
-	note := testfile.Temp(t, "C1.csv", invoiceHeader+"C1,2015-03-16,sim,SIM-1,USD,1,adjustment,,-6.00,-6.00\n")
+	finding := s.Query(`SELECT finding_id FROM findings`)[0]
+	note := testfile.Temp(t, "C1.csv", stack.InvoiceHeader+"C1,2015-03-16,sim,SIM-1,USD,1,adjustment,,-6.00,-6.00\n")
 	s.reconcileMarch(note)
-	credit := s.query(`SELECT credit_id FROM invoice_credits`)[0]
+	credit := s.Query(`SELECT credit_id FROM invoice_credits`)[0]
 	const signed = " --actor=ann --why=agreed"
 	s.finance(
 		"credits allocate "+credit+" "+finding+signed,
@@ -60,34 +61,34 @@ func testAllocations(t *testing.T, released string) {
 		"credits record "+finding+" --amount=2.50 --date=2015-03-20 --reference=CR-77"+signed,
 	)
 	withheld := func() int64 {
-		return gjson.Get(s.get(s.url+"/v1/invoices").body, `invoices.#(invoice_no=="I1").hold_cents`).Int()
+		return gjson.Get(s.Get(s.URL+"/v1/invoices").Body, `invoices.#(invoice_no=="I1").hold_cents`).Int()
 	}
 	require.EqualValues(t, 450, withheld())
 	h.read(s, "/v1/credits", "/v1/credits/"+credit)
 	// A finding's advice may be reworded, and its cause is a new field.
-	readFinding := func() response {
-		r := s.get(s.url + "/v1/findings/" + finding)
-		require.Equal(t, http.StatusOK, r.status)
-		r.body = regexp.MustCompile(`,"(advice|cause)":"[^"]*"`).ReplaceAllString(r.body, "")
+	readFinding := func() stack.Response {
+		r := s.Get(s.URL + "/v1/findings/" + finding)
+		require.Equal(t, http.StatusOK, r.Status)
+		r.Body = regexp.MustCompile(`,"(advice|cause)":"[^"]*"`).ReplaceAllString(r.Body, "")
 		return r
 	}
 	allocated := readFinding()
-	invoices := s.get(s.url + "/v1/invoices")
+	invoices := s.Get(s.URL + "/v1/invoices")
 	books := func() string { return s.finance("credits list --all", "invoices", "journal 2015-03 --preview") }
 	before := books()
-	recorded := "/v1/credits/" + s.query(`SELECT 'C-' || allocation_id FROM allocations WHERE source_id = ''`)[0]
+	recorded := "/v1/credits/" + s.Query(`SELECT 'C-' || allocation_id FROM allocations WHERE source_id = ''`)[0]
 	h.read(s, recorded)
-	require.Contains(t, h.reads[recorded].body, "CR-77")
+	require.Contains(t, h.reads[recorded].Body, "CR-77")
 
 	s.upgrade()
 	h.requireUnchanged(s)
 	require.Equal(t, allocated, readFinding())
-	warned, warnings := s.get(s.url+"/v1/invoices"), regexp.MustCompile(`,"warnings":\[.*?\]`)
-	require.Contains(t, warned.body, "up to 2.00 USD too low")
-	invoices.body, warned.body = warnings.ReplaceAllString(invoices.body, ""), warnings.ReplaceAllString(warned.body, "")
+	warned, warnings := s.Get(s.URL+"/v1/invoices"), regexp.MustCompile(`,"warnings":\[.*?\]`)
+	require.Contains(t, warned.Body, "up to 2.00 USD too low")
+	invoices.Body, warned.Body = warnings.ReplaceAllString(invoices.Body, ""), warnings.ReplaceAllString(warned.Body, "")
 	require.Equal(t, invoices, warned, "only the warning about the rest of the credit may be new")
 	require.Equal(t, before, books())
-	s.query(`UPDATE reconcile_checkpoints SET checkpoint = NULL RETURNING ''`)
+	s.Query(`UPDATE reconcile_checkpoints SET checkpoint = NULL RETURNING ''`)
 	s.reconcileMarch(note)
 	require.Equal(t, before, books(), "after all history has been evaluated again")
 
@@ -127,7 +128,7 @@ func testReopenedMonth(t *testing.T, released string) {
 	require.Regexp(t, `(?s)ACH-1.*ACH-2`, third)
 
 	if isPrevious(t, released) {
-		s.tree = released
+		s.Tree = released
 		require.Equal(t, third, revision("3"))
 		s.finance("close 2015-04 --actor=ann")
 	}
@@ -139,7 +140,7 @@ func testIncrementalCloses(t *testing.T, released string) {
 	b := newReviewedBooks(t, released)
 	journals := map[string]string{}
 	closeMonth := func(month string) {
-		require.Equal(t, []string{"usps"}, b.query(`SELECT carrier FROM reconcile_checkpoints WHERE checkpoint ->> 'Version' <> '0'`),
+		require.Equal(t, []string{"usps"}, b.Query(`SELECT carrier FROM reconcile_checkpoints WHERE checkpoint ->> 'Version' <> '0'`),
 			"the close needs a checkpoint to resume from")
 		journals[month] = b.finance("journal " + month + " --detail --preview --full")
 		b.finance("close " + month + " --actor=ann")
@@ -159,7 +160,7 @@ func testIncrementalCloses(t *testing.T, released string) {
 	preview := b.finance("journal 2015-05 --detail --preview")
 	require.Regexp(t, `adjustment.*ACH-1`, preview)
 
-	b.switchTo(current)
+	b.migrate()
 	closeMonth("2015-05")
 	require.Equal(t, preview, journals["2015-05"])
 	b.bill("I4", "2015-06-07", "24.00", "freight,T20,12.00", "freight,T2,12.00")
@@ -168,8 +169,26 @@ func testIncrementalCloses(t *testing.T, released string) {
 	require.Regexp(t, `hold.*12\.00`, journals["2015-06"], "the release has already booked the freight of T2")
 
 	if isPrevious(t, released) {
-		b.tree = released
+		b.Tree = released
 		b.finance("payments record I2 --amount=12.00 --date=2015-07-20 --reference=ACH-2 --actor=ann")
 		closeMonth("2015-07")
 	}
+}
+
+// testImportVAT upgrades a closed month in which the release has booked a large tax line as import VAT. This build must find
+// nothing to correct.
+func testImportVAT(t *testing.T, released string) {
+	b := newReviewedBooks(t, released)
+	b.bill("I1", "2015-03-07", "241.00", append(freightLines(20), "tax,T1,1.00")...)
+	b.bill("I2", "2015-03-14", "60.00", "tax,T2,60.00")
+	b.nightOf("2015-03-31", 0)
+	b.finance("close 2015-03 --actor=ann")
+	march := b.journalSums("2015-03")
+	require.Equal(t, []int{1_00, 60_00}, []int{march["current tax"], march["current import_tax"]})
+
+	b.migrate()
+	b.Run(0, "reconcile", "nightly", "--config", b.config, "--as-of=2015-04-30", "--full")
+	b.finance("close 2015-04 --actor=ann")
+	require.Equal(t, march, b.journalSums("2015-03"))
+	require.Empty(t, b.journalSums("2015-04"))
 }

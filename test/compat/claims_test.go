@@ -11,6 +11,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/simulator"
+	"waybill/test/stack"
 	"waybill/test/testfile"
 )
 
@@ -21,7 +22,7 @@ func testWithdrawnClaims(t *testing.T, released string) {
 	b.bill("I1", "2015-03-07", "298.00", append(freightLines(19), "freight,T20,28.00", "freight,T21,12.00", "freight,T22,30.00")...)
 	b.night(1)
 	finding := func(kind, parcel string) string {
-		ids := b.query(`SELECT finding_id FROM findings WHERE kind = $1 AND tracking_no = $2`, kind, parcel)
+		ids := b.Query(`SELECT finding_id FROM findings WHERE kind = $1 AND tracking_no = $2`, kind, parcel)
 		require.Len(t, ids, 1, b.finance("findings list"))
 		return ids[0]
 	}
@@ -29,8 +30,8 @@ func testWithdrawnClaims(t *testing.T, released string) {
 	writtenOff, whole, partial := finding("over_billed", "T20"), finding("billed_no_label", "T21"), finding("billed_no_label", "T22")
 	b.finance("findings dispute"+signed+strings.Join([]string{writtenOff, whole, partial}, " "), "findings write-off"+signed+writtenOff)
 	_, insert, _ := strings.Cut(sharedAccountLabels, "), intents AS")
-	b.query(`WITH purchases (n, entry, account, tracking, cost) AS (SELECT n, 'usps', '1', 'T' || n, 1200 FROM generate_series(21, 22) AS n), intents AS` + insert)
-	require.Contains(t, b.run(1, "reconcile", "nightly", "--config", b.config, "--as-of=2015-03-16", "--full"), "no longer makes 2 claims")
+	b.Query(`WITH purchases (n, entry, account, tracking, cost) AS (SELECT n, 'usps', '1', 'T' || n, 1200 FROM generate_series(21, 22) AS n), intents AS` + insert)
+	require.Contains(t, b.Run(1, "reconcile", "nightly", "--config", b.config, "--as-of=2015-03-16", "--full"), "no longer makes 2 claims")
 	b.nightOf("2015-03-17", 1) // A new finding becomes open on the next night.
 	successor := finding("over_billed", "T22")
 	claims := b.finance("disputes to-withdraw")
@@ -42,11 +43,11 @@ func testWithdrawnClaims(t *testing.T, released string) {
 	}
 	before := books()
 
-	b.switchTo(current)
+	b.migrate()
 	require.Equal(t, before, books())
 	require.NotContains(t, b.nightOf("2015-03-18", 1), "no longer makes", "the release has reported these claims")
 	require.Equal(t, before, books(), "after a run from the release's checkpoint")
-	b.run(1, "reconcile", "nightly", "--config", b.config, "--as-of=2015-03-18", "--full")
+	b.Run(1, "reconcile", "nightly", "--config", b.config, "--as-of=2015-03-18", "--full")
 	require.Equal(t, before, books(), "after a full evaluation")
 	require.Contains(t, b.finance("findings show "+writtenOff), "written off: checked")
 
@@ -57,30 +58,30 @@ func testWithdrawnClaims(t *testing.T, released string) {
 // testVoidsWithNothingToRefund upgrades with an archived and a stored label whose voids had nothing to refund, and one that was
 // refunded. If all three are billed, this build must claim only the last by itself, because the others were probably shipped.
 func testVoidsWithNothingToRefund(t *testing.T, released string) {
-	sim, h := startSimulator(t, simKind), newHistory()
-	s := newStack(t, released, sim.carriersFile)
-	s.restart(released)
+	sim, h := stack.StartSimulator(t, stack.SimKind), newHistory()
+	s := newInstallation(t, released, sim.CarriersFile)
+	s.Restart(released)
 	require.NoError(t, sim.SetFaults(simulator.Faults{VoidRules: []simulator.Rule{{Fault: simulator.NothingToRefund, Count: 2}}}))
-	buyAndVoid := func(id int) response {
-		label := s.finish(simKind.order(id), http.StatusCreated)
-		s.void(label.location)
+	buyAndVoid := func(id int) stack.Response {
+		label := s.Finish(stack.SimKind.Order(id), http.StatusCreated)
+		s.Void(label.Location)
 		return label
 	}
 	archived := buyAndVoid(1)
-	require.Equal(t, "Archived 1 order and 0 invoice lines.\n", s.archive(released, t.TempDir()))
+	require.Equal(t, "Archived 1 order and 0 invoice lines.\n", s.Archive(released, t.TempDir()))
 	stored, refunded := buyAndVoid(2), buyAndVoid(3)
-	h.read(s, archived.location, stored.location, refunded.location)
+	h.read(s, archived.Location, stored.Location, refunded.Location)
 
 	s.upgrade()
 	h.requireUnchanged(s)
 	today := time.Now().UTC().Format(time.DateOnly)
 	args := []string{"run", "--carrier=sim", "--as-of", today, "--out", t.TempDir()}
-	for _, label := range []response{archived, stored, refunded} {
-		number := "I" + label.field("order_id")
-		invoice := strings.Replace(testfile.Read(t, invoiceFor(t, today, label)), "\nI1,", "\n"+number+",", 1)
+	for _, label := range []stack.Response{archived, stored, refunded} {
+		number := "I" + label.Field("order_id")
+		invoice := strings.Replace(testfile.Read(t, stack.InvoiceFor(t, today, label)), "\nI1,", "\n"+number+",", 1)
 		args = append(args, testfile.Temp(t, number+".csv", invoice))
 	}
-	s.run(1, "reconcile", args...)
+	s.Run(1, "reconcile", args...)
 	require.Equal(t, []string{"I1 voided_label_scanned", "I2 voided_label_scanned", "I3 billed_voided"},
-		s.query(`SELECT concat_ws(' ', invoice_no, kind) FROM findings WHERE hold_cents > 0 ORDER BY 1`))
+		s.Query(`SELECT concat_ws(' ', invoice_no, kind) FROM findings WHERE hold_cents > 0 ORDER BY 1`))
 }

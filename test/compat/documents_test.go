@@ -11,6 +11,7 @@ import (
 
 	"waybill/simulator"
 	"waybill/test/seaweed"
+	"waybill/test/stack"
 )
 
 const documentLocations = `
@@ -28,41 +29,33 @@ func testDocumentsInS3(t *testing.T, released string) {
 // upgradeWithDocuments upgrades with one international order bought and one in flight, and rolls back if
 // the release is the previous one. Each build must serve the label and the customs form that the other stored.
 func upgradeWithDocuments(t *testing.T, released, location string, env ...string) {
-	sim, h := startSimulator(t, simKind), newHistory()
-	s := newStack(t, released, sim.carriersFile, env...)
-	s.shortenLease()
-	buy := func(o order) {
-		h.replays[o] = s.finish(o, http.StatusCreated)
-		label := h.replays[o].location
+	sim, h := stack.StartSimulator(t, stack.SimKind), newHistory()
+	s := newInstallation(t, released, sim.CarriersFile, env...)
+	s.ShortenLease()
+	buy := func(o stack.Order) {
+		h.replays[o] = s.Finish(o, http.StatusCreated)
+		label := h.replays[o].Location
 		h.read(s, label+"/document", label+"/forms/1", label+"/forms")
-		require.Regexp(t, "^%PDF", h.reads[label+"/forms/1"].body)
-		s.await("all files are in "+location, func() bool {
-			return slices.Equal(s.query(documentLocations), slices.Repeat([]string{location}, 2*len(h.replays)))
+		require.Regexp(t, "^%PDF", h.reads[label+"/forms/1"].Body)
+		s.Await("all files are in "+location, func() bool {
+			return slices.Equal(s.Query(documentLocations), slices.Repeat([]string{location}, 2*len(h.replays)))
 		})
 	}
-	s.start("api", "serve")
-	worker := s.start("worker")
-	buy(exportOrder(1))
-	sent := openCall(s, sim, exportOrder(2), simulator.HangAfterCharge)
+	s.Start("api", "serve")
+	worker := s.Start("worker")
+	buy(stack.ExportOrder(1))
+	sent := s.OpenCall(sim, stack.ExportOrder(2), simulator.HangAfterCharge)
 	worker.Kill()
-	require.Contains(t, sent.body, "Cotton jumper")
+	require.Contains(t, sent.Body, "Cotton jumper")
 
 	s.upgrade()
 	h.requireUnchanged(s)
-	buy(exportOrder(2))
-	require.Contains(t, sim.takeCalls(), sent, "the same path, key and bytes")
-	require.Len(t, sim.charged(), 2)
+	buy(stack.ExportOrder(2))
+	require.Contains(t, sim.TakeCalls(), sent, "the same path, key and bytes")
+	require.Len(t, sim.Charged(), 2)
 
 	if isPrevious(t, released) {
-		s.restart(released)
+		s.Restart(released)
 		h.requireUnchanged(s)
 	}
-}
-
-const customs = `{"contents": "merchandise", "currency": "USD", "export_filing": {"exemption": "30.37(a)"}, "items": [
-	{"description": "Cotton jumper", "quantity": 2, "unit_value_cents": 4000, "net_weight_g": 400, "hs_code": "6110.20", "origin": "PT"}]}`
-
-func exportOrder(id int) order {
-	return simKind.order(id).with("customs", customs).
-		with("ship_to.country", `"CA"`).with("ship_to.state", `"ON"`).with("ship_to.postal_code", `"K1A 0B1"`)
 }

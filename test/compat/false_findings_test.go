@@ -11,6 +11,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"waybill/test/stack"
 	"waybill/test/testfile"
 )
 
@@ -36,9 +37,9 @@ func fedexFee(invoiceNo, date, number string) string {
 // testFalseFindingsAreTakenBack upgrades a closed month in which the release has withheld charges that are owed. Some of its findings
 // are disputed, some acknowledged and some undecided, and two files are no longer in the source.
 func testFalseFindingsAreTakenBack(t *testing.T, released string) {
-	b := reviewedBooks{stack: newStack(t, released, startSimulator(t, simKind).carriersFile), folder: t.TempDir()}
+	b := reviewedBooks{installation: newInstallation(t, released, stack.StartSimulator(t, stack.SimKind).CarriersFile), folder: t.TempDir()}
 	_, insert, _ := strings.Cut(sharedAccountLabels, "), intents AS")
-	b.query(`WITH purchases (n, entry, account, tracking, cost) AS (SELECT n, 'ups', '1', 'T' || n, 1200 FROM generate_series(1, 6) AS n), intents AS` + insert)
+	b.Query(`WITH purchases (n, entry, account, tracking, cost) AS (SELECT n, 'ups', '1', 'T' || n, 1200 FROM generate_series(1, 6) AS n), intents AS` + insert)
 	b.config = testfile.Temp(t, "reconcile.yaml", fmt.Sprintf("{out: %s, sources: [{folder: %s}]}", t.TempDir(), b.folder))
 	outbound := []string{"T3,SHP,IMP,BRK,404,Entry Prep Fee,11.00"}
 	later := []string{"T3,RTN,RTS,FRT,003,Ground Undeliverable Return,10.00", "T3,RTN,RTS,BRK,404,Entry Prep Fee,11.00"}
@@ -63,7 +64,7 @@ func testFalseFindingsAreTakenBack(t *testing.T, released string) {
 	}
 	b.nightOf("2015-03-31", 1)
 	decide := func(action, condition string, count int) {
-		ids := b.query(`SELECT finding_id FROM findings WHERE ` + condition)
+		ids := b.Query(`SELECT finding_id FROM findings WHERE ` + condition)
 		require.Len(t, ids, count, b.finance("findings list"))
 		b.finance("findings " + action + " --actor=ann --why=checked " + strings.Join(ids, " "))
 	}
@@ -71,16 +72,16 @@ func testFalseFindingsAreTakenBack(t *testing.T, released string) {
 	decide("ack", `tracking_no IN ('T2', 'T5') OR kind = 'late_adjustment' AND tracking_no = 'T4'`, 4)
 	decide("write-off", `kind = 'late_adjustment' AND tracking_no = 'T3'`, 1)
 	b.finance("payments record U1 --amount=83.00 --date=2015-03-20 --reference=A --actor=ann", "close 2015-03 --actor=ann")
-	writeOff := b.query(`SELECT finding_id FROM findings WHERE written_off_on IS NOT NULL`)[0]
+	writeOff := b.Query(`SELECT finding_id FROM findings WHERE written_off_on IS NOT NULL`)[0]
 	recorded := func() string { return b.finance("journal 2015-03 --detail", "payments list") }
 	before := recorded()
 	require.NoError(t, os.Remove(filepath.Join(b.folder, "F2.csv")))
 	require.NoError(t, os.Remove(filepath.Join(b.folder, "U3.csv")))
 
-	b.switchTo(current)
+	b.migrate()
 	require.Contains(t, b.nightOf("2015-04-01", 1), "no longer makes 2 claims")
 	findings := func() []string {
-		return b.query(`SELECT concat_ws(' ', tracking_no, kind, state, hold_cents) FROM findings WHERE state <> 'cleared' ORDER BY 1`)
+		return b.Query(`SELECT concat_ws(' ', tracking_no, kind, state, hold_cents) FROM findings WHERE state <> 'cleared' ORDER BY 1`)
 	}
 	require.Equal(t, []string{
 		"T1 late_adjustment new 1500", "T2 billed_twice acknowledged 1500", "T3 late_adjustment acknowledged 1000",
@@ -92,7 +93,7 @@ func testFalseFindingsAreTakenBack(t *testing.T, released string) {
 	decide("ack", `state = 'new'`, 1)
 	require.Contains(t, b.finance("disputes to-withdraw"), "T1\t15.00 USD\ttrue\t15.00 USD")
 	decided := findings()
-	b.run(0, "reconcile", "nightly", "--config", b.config, "--as-of=2015-04-02", "--full")
+	b.Run(0, "reconcile", "nightly", "--config", b.config, "--as-of=2015-04-02", "--full")
 	require.Equal(t, decided, findings())
 	b.finance("close 2015-04 --actor=ann")
 	require.Equal(t, before, recorded())

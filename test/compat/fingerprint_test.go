@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"waybill/test/stack"
 )
 
 func testFingerprints(t *testing.T, released string) {
@@ -23,29 +25,29 @@ func testFingerprintsWithOptions(t *testing.T, released string) {
 
 // compareFingerprints sends the same random orders to both builds, and compares fingerprints and references.
 func compareFingerprints(t *testing.T, released string, draw func(*rand.Rand) map[string]any) {
-	carriers := startSimulator(t, simKind).carriersFile
-	old, fresh := newStack(t, released, carriers), newStack(t, current, carriers)
-	old.start("api", "serve")
-	fresh.start("api", "serve")
+	carriers := stack.StartSimulator(t, stack.SimKind).CarriersFile
+	old, fresh := newInstallation(t, released, carriers), newInstallation(t, stack.Current, carriers)
+	old.Start("api", "serve")
+	fresh.Start("api", "serve")
 	random := rand.New(rand.NewPCG(1, 2))
-	var accepted []order
+	var accepted []stack.Order
 	for n := range 400 {
 		body, err := json.Marshal(draw(random))
 		require.NoError(t, err)
-		if o := (order{fmt.Sprint("key-", n), string(body)}); old.post(o).status == http.StatusAccepted {
+		if o := (stack.Order{Key: fmt.Sprint("key-", n), Body: string(body)}); old.Post(o).Status == http.StatusAccepted {
 			accepted = append(accepted, o)
-			fresh.post(o)
+			fresh.Post(o)
 		}
 	}
 	const identities = `SELECT concat_ws(' ', idem_key, request_hash, reference) FROM label_intents`
-	require.Greater(t, len(fresh.query(identities)), 100)
-	require.Subset(t, old.query(identities), fresh.query(identities))
+	require.Greater(t, len(fresh.Query(identities)), 100)
+	require.Subset(t, old.Query(identities), fresh.Query(identities))
 
 	// A retry is recognised even if this build would refuse the order as a new one.
-	old.switchTo(current)
-	old.start("api", "serve")
+	old.migrate()
+	old.Start("api", "serve")
 	for _, o := range accepted {
-		require.Equal(t, "request_in_progress", old.post(o).field("code"), o.body)
+		require.Equal(t, "request_in_progress", old.Post(o).Field("code"), o.Body)
 	}
 }
 
@@ -105,7 +107,7 @@ func randomOrderWithOptions(random *rand.Rand) map[string]any {
 		{"dimensions", `{"length": 12, "width": 8.25, "height": 4, "unit": "in"}`, "dimensions_mm"},
 		{"references", `["PO\t7", "é"]`},
 		{"signature", `"adult"`},
-		{"customs", customs},
+		{"customs", stack.Customs},
 	}
 	option := options[random.IntN(len(options))]
 	fields[option[0]] = jsontext.Value(option[1])

@@ -1,7 +1,7 @@
 //go:build compat
 
-// Package compat checks this build against every release ("make compat"), and rehearses restores, copies,
-// upgrades and changes of settings ("make drills").
+// Package compat opens the data of every release with this build, and compares this build with the previous release.
+// Run it with "make compat".
 package compat
 
 import (
@@ -13,14 +13,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/test"
+	"waybill/test/stack"
 )
 
 func TestMain(m *testing.M) { test.Main(m) }
 
-// current is this build's source tree. Like a release's tree, it has its programs in bin/.
-const current = "../.."
-
-// TestReleases runs every check against every release.
+// TestReleases stores each kind of data with every release that has it, and continues with this build.
 func TestReleases(t *testing.T) {
 	t.Parallel()
 	for _, released := range releaseTrees(t) {
@@ -36,13 +34,7 @@ func TestReleases(t *testing.T) {
 			since string // the first release with the feature; empty for all
 		}{
 			{"Upgrade", testUpgrade, ""},
-			{"ExportedGo", testExportedGo, ""},
-			{"HTTPContract", testHTTPContract, ""},
-			{"CommandsFlagsAndSettings", testCommandsFlagsAndSettings, ""},
-			{"ReleasedClientAndMetrics", testReleasedClientAndMetrics, ""},
-			{"MetricNames", testMetricNames, ""},
-			{"ReleasedConfigurationLoads", testReleasedConfigurationLoads, ""},
-			{"ReleasedClientTakesCancellationAndExpiryAsFinal", testReleasedClientTakesCancellationAndExpiryAsFinal, ""},
+			{"MigrationDuringACall", testMigrationDuringACall, ""},
 			{"Fingerprints", testFingerprints, ""},
 			{"InvoiceVersionsSurvive", testInvoiceVersionsSurvive, ""},
 			{"InvoicesAndDecisionsSurvive", testInvoicesAndDecisionsSurvive, ""},
@@ -58,7 +50,7 @@ func TestReleases(t *testing.T) {
 			{"PausedAccount", testPausedAccount, "65a87fb"},
 			{"CustomsForms", testCustomsForms, "65a87fb"},
 			{"DocumentsInS3", testDocumentsInS3, "65a87fb"},
-			{"GRPCContract", testGRPCContract, "e30978c4"},
+			{"ErasureInS3", testErasureInS3, "65a87fb"},
 			{"ParkedOrders", testParkedOrders, "e30978c4"},
 			{"Pieces", testPieces, "e30978c4"},
 			{"Manifests", testManifests, "e30978c4"},
@@ -87,6 +79,15 @@ func TestReleases(t *testing.T) {
 			{"ConfirmedAddresses", testConfirmedAddresses, "313967a8"},
 			{"WithdrawnClaims", testWithdrawnClaims, "313967a8"},
 			{"VoidsWithNothingToRefund", testVoidsWithNothingToRefund, "313967a8"},
+			{"WaitingLabels", testWaitingLabels, "313967a8"},
+			{"OrdersKeepTheirRevision", testOrdersKeepTheirRevision, "313967a8"},
+			{"LostOrderKeepsItsCompany", testLostOrderKeepsItsCompany, "313967a8"},
+			{"SkippedFirstChoice", testSkippedFirstChoice, "4a24100c"},
+			{"UnstoredLabel", testUnstoredLabel, "4a24100c"},
+			{"Departures", testDepartures, "4a24100c"},
+			{"ImportVAT", testImportVAT, "4a24100c"},
+			{"InterruptedImport", testInterruptedImport, "4a24100c"},
+			{"InterruptedEvaluation", testInterruptedEvaluation, "4a24100c"},
 		} {
 			if includes(t, released, check.since) {
 				run(check.name, check.run)
@@ -108,38 +109,20 @@ func TestReleases(t *testing.T) {
 		if commit(released) == "e7ae5a9f" || commit(released) == "7c22a901" {
 			run("MisreadFileIsRequested", testMisreadFileIsRequested)
 		}
-		// This is the last release that knows no declared goods, and lets a payer's number follow an order anywhere.
+		// This is the last release that lets a payer's number follow an order anywhere.
 		if commit(released) == "e7ae5a9f" {
-			run("WorkerLeavesNewShipments", testWorkerLeavesNewShipments)
 			run("PendingPayerStaysWithItsCarrier", testPendingPayerStaysWithItsCarrier)
 		}
 		// This is the last release that does not describe parcels for Mexico, or convert text to ASCII.
 		if commit(released) == "7c22a901" {
-			run("PlacesKeepTheirBytes", testPlacesKeepTheirBytes)
-			run("WorkerLeavesNewPlaces", testWorkerLeavesNewPlaces)
+			run("Places", testPlaces)
 		}
-		// This is the last release that does not know ship_to_confirmed.
-		if commit(released) == "eb30429c" {
-			run("WorkerLeavesNewOrders", testWorkerLeavesNewOrders)
-		}
-		// This is the last release before revision 4 of the shipment.
 		if commit(released) == "313967a8" {
-			run("OrdersKeepRevision3", testOrdersKeepRevision3)
-			run("WorkerLeavesRevision4", testWorkerLeavesRevision4)
-			run("LostOrderKeepsItsCompany", testLostOrderKeepsItsCompany)
+			run("GateStopsAForgottenWorker", testGateStopsAForgottenWorker)
 		}
 		if isPrevious(t, released) {
 			run("NightlyRunAfterRollback", testNightlyRunAfterRollback)
-			run("WaitingLabels", testWaitingLabels)
 			run("WorkerUsesNoSkippedAlternative", testWorkerUsesNoSkippedAlternative)
-		}
-		// A process of these releases that is still running after the upgrade must not damage newer data.
-		if !includes(t, released, "e30978c4") {
-			run("OutdatedWorkerLeavesKafkaEvents", testOutdatedWorkerLeavesKafkaEvents)
-			run("OutdatedAPIRefusesArchivedOrders", testOutdatedAPIRefusesArchivedOrders)
-			if includes(t, released, "65a87fb") {
-				run("ErasureInS3", testErasureInS3)
-			}
 		}
 	}
 }
@@ -148,22 +131,14 @@ func TestReleases(t *testing.T) {
 func releaseTrees(t *testing.T) []string {
 	t.Helper()
 	trees := strings.Fields(os.Getenv("RELEASE_TREES"))
-	require.NotEmpty(t, trees, "RELEASE_TREES is not set: run make compat or make drills")
+	require.NotEmpty(t, trees, "RELEASE_TREES is not set: run make compat")
 	return trees
-}
-
-// previousTree returns the source tree of the previous release, even if RELEASES leaves it out.
-func previousTree(t *testing.T) string {
-	t.Helper()
-	tree := os.Getenv("PREVIOUS_RELEASE")
-	require.NotEmpty(t, tree, "PREVIOUS_RELEASE is not set: run make compat or make drills")
-	return tree
 }
 
 // isPrevious reports whether a release is the latest one. Only that one can run beside this build, or be rolled back to.
 func isPrevious(t *testing.T, released string) bool {
 	t.Helper()
-	return released == previousTree(t)
+	return released == stack.PreviousTree(t)
 }
 
 // commit returns the name of the release in a tree.
@@ -172,5 +147,5 @@ func commit(released string) string { return strings.TrimPrefix(filepath.Base(re
 // includes reports whether a release contains the given commit. Every release contains "".
 func includes(t *testing.T, released, since string) bool {
 	t.Helper()
-	return since == "" || tool(t, current, "git", "rev-list", "-1", commit(released)+".."+since) == ""
+	return since == "" || tool(t, stack.Current, "git", "rev-list", "-1", commit(released)+".."+since) == ""
 }

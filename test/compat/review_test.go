@@ -11,20 +11,21 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"waybill/test/stack"
 	"waybill/test/testfile"
 )
 
 // reviewedBooks has 20 labels of 12.00 at one account, and a folder for their invoices.
 type reviewedBooks struct {
-	*stack
+	*installation
 	folder, config string
 }
 
 func newReviewedBooks(t *testing.T, released string) reviewedBooks {
 	t.Helper()
-	b := reviewedBooks{stack: newStack(t, released, startSimulator(t, simKind).carriersFile), folder: t.TempDir()}
+	b := reviewedBooks{installation: newInstallation(t, released, stack.StartSimulator(t, stack.SimKind).CarriersFile), folder: t.TempDir()}
 	_, insert, _ := strings.Cut(sharedAccountLabels, "), intents AS")
-	b.query(`WITH purchases (n, entry, account, tracking, cost) AS (SELECT n, 'usps', '1', 'T' || n, 1200 FROM generate_series(1, 20) AS n), intents AS` + insert)
+	b.Query(`WITH purchases (n, entry, account, tracking, cost) AS (SELECT n, 'usps', '1', 'T' || n, 1200 FROM generate_series(1, 20) AS n), intents AS` + insert)
 	b.config = testfile.Temp(t, "reconcile.yaml", fmt.Sprintf("{out: %s, sources: [{folder: %s}]}", t.TempDir(), b.folder))
 	return b
 }
@@ -35,17 +36,17 @@ func (b reviewedBooks) bill(number, date, total string, lines ...string) {
 	for n, line := range lines {
 		rows = append(rows, fmt.Sprintf("%s,%s,usps,1,USD,%d,%s,%s,%[2]s", number, date, n+1, line, total))
 	}
-	require.NoError(b.t, os.WriteFile(filepath.Join(b.folder, number+".csv"), []byte(strings.Join(rows, "\n")+"\n"), 0o600))
+	require.NoError(b.T, os.WriteFile(filepath.Join(b.folder, number+".csv"), []byte(strings.Join(rows, "\n")+"\n"), 0o600))
 }
 
 func (b reviewedBooks) night(status int) string {
-	b.t.Helper()
+	b.T.Helper()
 	return b.nightOf("2015-03-15", status)
 }
 
 func (b reviewedBooks) nightOf(date string, status int) string {
-	b.t.Helper()
-	return b.run(status, "reconcile", "nightly", "--config", b.config, "--as-of", date)
+	b.T.Helper()
+	return b.Run(status, "reconcile", "nightly", "--config", b.config, "--as-of", date)
 }
 
 // testOpeningPaymentStaysPaid upgrades an invoice that was marked as paid while 4.00 of it was withheld.
@@ -55,9 +56,9 @@ func testOpeningPaymentStaysPaid(t *testing.T, released string) {
 	b.bill("I1", "2015-03-07", "16.00", "freight,T1,16.00")
 	b.night(1)
 	b.finance(opening)
-	b.switchTo(current)
+	b.migrate()
 	require.Contains(t, b.night(1), " 0.00 to pay, 4.00 withheld")
-	b.finance("findings ack --actor=ann --why=right " + b.query(`SELECT finding_id FROM findings WHERE kind = 'over_billed'`)[0])
+	b.finance("findings ack --actor=ann --why=right " + b.Query(`SELECT finding_id FROM findings WHERE kind = 'over_billed'`)[0])
 	require.Contains(t, b.night(1), "may be up to 4.00 USD too high")
 	b.finance(opening)
 	require.Contains(t, b.night(0), " 0.00 to pay, 0.00 withheld")
@@ -79,13 +80,13 @@ func testReviewAfterUpgrade(t *testing.T, released string) {
 	}
 	b.bill("AGAIN", "2015-03-14", "49.00", "weight,T1,1.00", "address_correction,T9,24.00", "address_correction,T9,24.00")
 	b.night(1)
-	b.finance("findings dispute --actor=ann --why=twice "+b.query(`SELECT finding_id FROM findings`)[0],
+	b.finance("findings dispute --actor=ann --why=twice "+b.Query(`SELECT finding_id FROM findings`)[0],
 		"payments record PAID --amount=125.00 --date=2015-03-14 --reference=A --actor=ann",
 		"payments record AGAIN --amount=49.00 --date=2015-03-14 --reference=B --actor=ann")
-	b.switchTo(current)
+	b.migrate()
 	b.night(1)
 	require.ElementsMatch(t, []string{"AGAIN late_adjustment disputed 4800", "AGAIN possible_duplicate_line new 100", "OPEN small_differences new 500"},
-		b.query(`SELECT concat_ws(' ', invoice_no, kind, state, hold_cents) FROM findings`))
+		b.Query(`SELECT concat_ws(' ', invoice_no, kind, state, hold_cents) FROM findings`))
 }
 
 // testMisreadFileIsRequested upgrades a USPS export whose transaction was booked once for each parcel.
@@ -97,11 +98,11 @@ func testMisreadFileIsRequested(t *testing.T, released string) {
 	require.NoError(t, os.WriteFile(path, export, 0o600))
 	b.night(1)
 	require.NoError(t, os.Remove(path))
-	b.switchTo(current)
+	b.migrate()
 	require.Contains(t, b.night(3), "Import eps.csv again")
 	require.NoError(t, os.WriteFile(path, export, 0o600))
 	b.night(0)
-	require.Equal(t, []string{"2400"}, b.query(`SELECT cents::text FROM invoice_totals`))
+	require.Equal(t, []string{"2400"}, b.Query(`SELECT cents::text FROM invoice_totals`))
 }
 
 // testRepeatedCharges upgrades with three repeated charges: one accepted, one disputed and one undecided. This build must keep
@@ -112,7 +113,7 @@ func testRepeatedCharges(t *testing.T, released string) {
 	b.bill("I2", "2015-03-14", "3.00", "weight,T1,1.00", "weight,T2,1.00", "weight,T3,1.00")
 	b.night(1)
 	decide := func(command, parcel string) {
-		ids := b.query(`SELECT finding_id FROM findings WHERE kind = 'possible_duplicate_line' AND tracking_no = $1`, parcel)
+		ids := b.Query(`SELECT finding_id FROM findings WHERE kind = 'possible_duplicate_line' AND tracking_no = $1`, parcel)
 		require.Len(t, ids, 1)
 		b.finance(command + " --actor=ann --why=checked " + ids[0])
 	}
@@ -122,11 +123,11 @@ func testRepeatedCharges(t *testing.T, released string) {
 	books := func() string { return b.finance("findings list --state=all", "invoices", "disputes") }
 	before := books()
 
-	b.switchTo(current)
+	b.migrate()
 	require.Equal(t, before, books())
 	b.night(1)
 	require.Equal(t, before, books(), "after a run from the release's checkpoint")
-	b.query(`UPDATE reconcile_checkpoints SET checkpoint = NULL RETURNING ''`)
+	b.Query(`UPDATE reconcile_checkpoints SET checkpoint = NULL RETURNING ''`)
 	b.night(1)
 	require.Equal(t, before, books(), "after a full evaluation")
 

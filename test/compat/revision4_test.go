@@ -3,8 +3,8 @@
 package compat
 
 import (
-	"fmt"
 	"net/http"
+	"regexp"
 	"slices"
 	"strings"
 	"testing"
@@ -12,96 +12,90 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"waybill/test/stack"
 	"waybill/test/testfile"
 )
 
-func (o order) toLongCompany() order {
-	return o.without("ship_to.name").with("ship_to.company", `"Lakeshore State University Chemistry - Dr. Ines Valcourt"`)
+func toLongCompany(o stack.Order) stack.Order {
+	return o.Without("ship_to.name").With("ship_to.company", `"Lakeshore State University Chemistry - Dr. Ines Valcourt"`)
 }
 
-// revision4Orders returns orders that need revision 4 at one of their choices.
-func revision4Orders() []order {
-	return []order{
-		orderAt(1, "usps", uspsGround),
-		orderAt(2, "fedex", "FEDEX_GROUND"),
-		orderAt(3, "ups", "03").or("in_order", "usps", uspsGround),
+// acceptAtAllKinds lets a release accept orders at an installation with every kind of account. It starts no worker.
+func acceptAtAllKinds(t *testing.T, released string, orders ...stack.Order) (*installation, *stack.CarrierSim) {
+	t.Helper()
+	sim := stack.StartSimulator(t, stack.SimKind)
+	s := newInstallation(t, released, testfile.Temp(t, "carriers.yaml", allKindsYAML(sim)))
+	s.Start("api", "serve")
+	for _, o := range orders {
+		got := s.Post(o)
+		require.Equal(t, http.StatusAccepted, got.Status, got.Body)
 	}
+	return s, sim
 }
 
-// purchases returns the distinct request bodies that have the recipient's street.
-func purchases(sim *carrierSim) (bodies []string) {
-	for _, c := range sim.takeCalls() {
-		if strings.Contains(c.body, "12 Elm Street") && !slices.Contains(bodies, c.body) {
-			bodies = append(bodies, c.body)
+// keyedPurchases returns the distinct request bodies that have a text, at the kinds of account that may get a key again: USPS,
+// Easyship and connectors.
+func keyedPurchases(sim *stack.CarrierSim, text string) (bodies []string) {
+	unkeyed := regexp.MustCompile(`^/(ups|fedex|easypost|shipengine)/`)
+	for _, c := range sim.TakeCalls() {
+		if !unkeyed.MatchString(c.Path) && strings.Contains(c.Body, text) && !slices.Contains(bodies, c.Body) {
+			bodies = append(bodies, c.Body)
 		}
 	}
 	return bodies
 }
 
-// testOrdersKeepRevision3 lets the release accept the same orders in two databases. Its own worker sends those of the
-// first, and this build's worker must send the same bytes for those of the second.
-func testOrdersKeepRevision3(t *testing.T, released string) {
-	orders := append(revision4Orders(), orderAt(4, "ups", "03").toLongCompany(), orderAt(5, "fedex", "FEDEX_GROUND").toLongCompany())
-	send := func(startWorker func(*stack)) []string {
-		sim := startSimulator(t, simKind)
-		s := newStack(t, released, testfile.Temp(t, "carriers.yaml", sim.allKindsYAML()))
-		s.start("api", "serve")
-		for _, o := range orders {
-			require.Equal(t, http.StatusAccepted, s.post(o).status)
-		}
-		startWorker(s)
-		for _, o := range orders {
-			s.finish(o, http.StatusCreated)
-		}
-		s.stop()
-		return purchases(sim)
-	}
-	sent := send(func(s *stack) { s.start("worker") })
-	require.Len(t, sent, len(orders))
-	require.ElementsMatch(t, sent, send((*stack).upgrade))
+// requireBoughtOnce requires that the carrier has charged each purchased order once, under the order's reference, and nothing else.
+func (s *installation) requireBoughtOnce(sim *stack.CarrierSim) {
+	s.T.Helper()
+	require.ElementsMatch(s.T, s.Query(`SELECT reference FROM label_intents WHERE state = 'purchased'`), sim.Charged())
 }
 
-// testWorkerLeavesRevision4 runs the release's worker with orders that this build has accepted. It must send a divided
-// company as this build does, and must not send an order that needs revision 4.
-func testWorkerLeavesRevision4(t *testing.T, released string) {
-	sim := startSimulator(t, simKind)
-	s := newStack(t, current, testfile.Temp(t, "carriers.yaml", sim.allKindsYAML()))
-	s.start("api", "serve")
-	s.tree = released
-	s.start("worker")
-	for _, o := range revision4Orders() {
-		require.Equal(t, http.StatusAccepted, s.post(o).status)
-		s.awaitWaiting(o, "worker_outdated")
+// testOrdersKeepTheirRevision lets the release accept the same orders in two databases. Their requests changed in revision 4. The
+// release's worker buys those of the first database. This build's worker must buy those of the second once, with the same bytes
+// wherever a key may be repeated.
+func testOrdersKeepTheirRevision(t *testing.T, released string) {
+	orders := []stack.Order{
+		orderAt(1, "usps", uspsGround),
+		orderAt(2, "fedex", "FEDEX_GROUND"),
+		orderAt(3, "ups", "03").Or("in_order", "usps", uspsGround),
+		toLongCompany(orderAt(4, "ups", "03")),
+		toLongCompany(orderAt(5, "fedex", "FEDEX_GROUND")),
+		toLongCompany(orderAt(6, "easyship", "ground")),
+		toLongCompany(orderAt(7, "sim", "ground")),
 	}
-	require.Empty(t, purchases(sim))
-	s.finish(orderAt(4, "ups", "03").toLongCompany(), http.StatusCreated)
-	require.Contains(t, fmt.Sprint(purchases(sim)), `"AttentionName":"Chemistry - Dr. Ines Valcourt"`)
-
-	s.tree = current
-	s.start("worker")
-	for _, o := range revision4Orders() {
-		s.finish(o, http.StatusCreated)
+	send := func(startWorker func(*installation)) []string {
+		s, sim := acceptAtAllKinds(t, released, orders...)
+		startWorker(s)
+		for _, o := range orders {
+			s.Finish(o, http.StatusCreated)
+		}
+		s.Stop()
+		s.requireBoughtOnce(sim)
+		return keyedPurchases(sim, "12 Elm Street")
 	}
-	require.Len(t, sim.charged(), 4)
+	sent := send(func(s *installation) { s.Start("worker") })
+	require.GreaterOrEqual(t, len(sent), 3)
+	require.ElementsMatch(t, sent, send((*installation).upgrade))
 }
 
 // testLostOrderKeepsItsCompany repeats an order that the release has bought at an account with only a key, and that a
 // restore has then lost. The repeat must have the same bytes, or the carrier would not return the label.
 func testLostOrderKeepsItsCompany(t *testing.T, released string) {
-	sim, lostSince, o := startSimulator(t, simKind), time.Now().Format(time.RFC3339), simKind.order(1).toLongCompany()
-	lost := newStack(t, released, sim.carriersFile)
-	lost.start("api", "serve")
-	lost.start("worker")
-	label := lost.finish(o, http.StatusCreated)
-	lost.stop()
-	sent := purchases(sim)
+	sim, lostSince, o := stack.StartSimulator(t, stack.SimKind), time.Now().Format(time.RFC3339), toLongCompany(stack.SimKind.Order(1))
+	lost := newInstallation(t, released, sim.CarriersFile)
+	lost.Start("api", "serve")
+	lost.Start("worker")
+	label := lost.Finish(o, http.StatusCreated)
+	lost.Stop()
+	sent := keyedPurchases(sim, "12 Elm Street")
 
-	s := newStack(t, current, sim.carriersFile)
-	s.shortenLease()
-	s.run(0, "api", "recovery", "begin", "--actor=ann", "--why=restore", "--lost-since", lostSince)
-	s.start("api", "serve")
-	s.start("worker")
-	require.Equal(t, label.field("tracking_no"), s.finish(o, http.StatusCreated).field("tracking_no"))
-	require.Equal(t, sent, purchases(sim))
-	require.Len(t, sim.charged(), 1)
+	s := newInstallation(t, stack.Current, sim.CarriersFile)
+	s.ShortenLease()
+	s.Run(0, "api", "recovery", "begin", "--actor=ann", "--why=restore", "--lost-since", lostSince)
+	s.Start("api", "serve")
+	s.Start("worker")
+	require.Equal(t, label.Field("tracking_no"), s.Finish(o, http.StatusCreated).Field("tracking_no"))
+	require.Equal(t, sent, keyedPurchases(sim, "12 Elm Street"))
+	require.Len(t, sim.Charged(), 1)
 }

@@ -3,6 +3,7 @@
 package compat
 
 import (
+	"fmt"
 	"net/http"
 	"os"
 	"os/exec"
@@ -10,13 +11,16 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-	"sync"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"github.com/tidwall/gjson"
+	"github.com/tidwall/sjson"
 
 	"waybill/carrier/catalog"
 	"waybill/internal/daemon"
+	"waybill/test/rig"
+	"waybill/test/stack"
 	"waybill/test/testfile"
 )
 
@@ -30,78 +34,120 @@ func tool(t *testing.T, dir, program string, args ...string) string {
 	return string(out)
 }
 
-func testHTTPContract(t *testing.T, released string) {
-	const contract = "cmd/api/openapi.json"
-	old := contract
-	if commit(released) == "e7ae5a9f" { // That path is a dangling link in this release.
-		old = "app/httpapi/openapi.json"
-	}
-	requireOnlyAllowed(t, released, "oasdiff", `^(\d+ changes: |No (breaking )?changes)`,
-		tool(t, current, os.Getenv("OASDIFF"), "breaking", "--format=singleline", "--color=never", filepath.Join(released, old), contract))
+// missing returns the names that are in before, but not in now.
+func missing(before, now []string) []string {
+	return slices.DeleteFunc(slices.Clone(before), func(name string) bool { return slices.Contains(now, name) })
 }
 
-// testGRPCContract applies the rules of proto/buf.yaml, which cover the wire format, JSON and generated code.
-func testGRPCContract(t *testing.T, released string) {
-	tool(t, current, os.Getenv("BUF"), "breaking", "proto", "--against", filepath.Join(released, "proto"))
-}
-
-// requireOnlyAllowed fails for each line of a report that matches neither ignore nor a pattern in the
-// optional file testdata/<release>/<name>.allowed.
-func requireOnlyAllowed(t *testing.T, released, name, ignore, report string) {
+// plant writes a file of an imagined release, which has something that this build lacks. Each comparison must fail for that release.
+func plant(t *testing.T, tree, name, content string) {
 	t.Helper()
-	list, err := os.ReadFile(filepath.Join("testdata", commit(released), name+".allowed"))
-	if err != nil {
-		require.ErrorIs(t, err, os.ErrNotExist)
-	}
-	patterns := regexp.MustCompile(`(?m)^[^#\n].*`).FindAllString(string(list), -1)
-	allowed := regexp.MustCompile(strings.Join(append(patterns, ignore, "^$"), "|"))
-	for line := range strings.SplitSeq(report, "\n") {
-		if !allowed.MatchString(line) {
-			t.Error(line)
-		}
-	}
+	path := filepath.Join(tree, name)
+	require.NoError(t, os.MkdirAll(filepath.Dir(path), 0o700))
+	require.NoError(t, os.WriteFile(path, []byte(content), 0o700)) // It may be a program.
 }
 
-// currentHelp caches this build's help by command, because every release asks for mostly the same commands.
-var currentHelp sync.Map
+func TestGoClient(t *testing.T) {
+	t.Parallel()
+	breaks := func(tree string) string {
+		exports := filepath.Join(t.TempDir(), "exports")
+		tool(t, tree, os.Getenv("APIDIFF"), "-w", exports, "waybill/client")
+		return tool(t, stack.Current, os.Getenv("APIDIFF"), "-incompatible", exports, "waybill/client")
+	}
+	require.Empty(t, breaks(stack.PreviousTree(t)))
 
-func testCommandsFlagsAndSettings(t *testing.T, released string) {
+	imagined := t.TempDir()
+	plant(t, imagined, "go.mod", "module waybill\n")
+	plant(t, imagined, "client/client.go", "package client\nfunc Planted() {}\n")
+	require.Contains(t, breaks(imagined), "Planted: removed")
+}
+
+func TestHTTPContract(t *testing.T) {
+	t.Parallel()
+	breaks := func(contract string) []gjson.Result {
+		return gjson.Parse(tool(t, stack.Current, os.Getenv("OASDIFF"), "breaking", "--format=json", contract, "app/httpapi/openapi.json")).Array()
+	}
+	released := filepath.Join(stack.PreviousTree(t), "internal/transport/httpapi/openapi.json")
+	require.Empty(t, breaks(released))
+
+	imagined, err := sjson.SetRaw(testfile.Read(t, released), "paths./v1/planted", `{"get": {"responses": {"200": {"description": "OK"}}}}`)
+	require.NoError(t, err)
+	require.Contains(t, fmt.Sprint(breaks(testfile.Temp(t, "openapi.json", imagined))), "/v1/planted")
+}
+
+// TestGRPCContract applies the rules of proto/buf.yaml, which cover the wire format, JSON and generated code.
+func TestGRPCContract(t *testing.T) {
+	t.Parallel()
+	breaks := func(tree string) error {
+		_, err := rig.Launcher{Env: os.Environ()}.Run(t.Context(), os.Getenv("BUF"), "breaking", stack.Current+"/proto", "--against", tree+"/proto")
+		return err
+	}
+	require.NoError(t, breaks(stack.PreviousTree(t)))
+
+	imagined := t.TempDir()
+	require.NoError(t, os.CopyFS(imagined+"/proto", os.DirFS(stack.PreviousTree(t)+"/proto")))
+	const file = "proto/waybill/v1/order.proto"
+	plant(t, imagined, file, testfile.Read(t, filepath.Join(imagined, file))+"message Planted {}\n")
+	require.ErrorContains(t, breaks(imagined), `"Planted" was deleted`)
+}
+
+// lostOptions returns the commands, flags and variables that a release's help has, and this build's help lacks.
+func lostOptions(t *testing.T, released string) (lost []string) {
+	t.Helper()
 	commands := regexp.MustCompile(`(?m)^  [a-z][a-z-]*( [a-z][a-z-]*)*`)
 	names := regexp.MustCompile(`(?m)^ {6}--[a-z0-9-]+|\$[A-Z0-9_]+`)
-	before, after := &stack{t: t, tree: released}, &stack{t: t, tree: current}
+	before, now := rig.Launcher{Bin: filepath.Join(released, "bin")}, rig.Launcher{Bin: filepath.Join(stack.Current, "bin")}
 	programs, err := os.ReadDir(filepath.Join(released, "cmd"))
 	require.NoError(t, err)
 	for _, entry := range programs {
 		program := entry.Name()
-		for _, command := range append(commands.FindAllString(before.run(0, program, "--help"), -1), "") {
-			args := append(strings.Fields(command), "--help")
-			help, known := currentHelp.Load(program + command)
-			if !known {
-				help = after.run(0, program, args...)
-				currentHelp.Store(program+command, help)
+		overview, err := before.Run(t.Context(), program, "--help")
+		require.NoError(t, err)
+		for _, command := range append(commands.FindAllString(overview, -1), "") {
+			args, name := append(strings.Fields(command), "--help"), strings.TrimSpace(program+" "+strings.TrimSpace(command))
+			was, err := before.Run(t.Context(), program, args...)
+			require.NoError(t, err)
+			is, err := now.Run(t.Context(), program, args...)
+			if err != nil {
+				lost = append(lost, name)
+				continue
 			}
-			require.Subset(t, names.FindAllString(help.(string), -1),
-				names.FindAllString(before.run(0, program, args...), -1), "%s %s", program, command)
+			for _, option := range missing(names.FindAllString(was, -1), names.FindAllString(is, -1)) {
+				lost = append(lost, name+" "+strings.TrimSpace(option))
+			}
 		}
 	}
+	return lost
 }
 
-// testReleasedClientAndMetrics runs the release's Go client against both builds.
-func testReleasedClientAndMetrics(t *testing.T, released string) {
+func TestCommandsFlagsAndSettings(t *testing.T) {
+	t.Parallel()
+	require.Empty(t, lostOptions(t, stack.PreviousTree(t)))
+
+	imagined := t.TempDir()
+	plant(t, imagined, "cmd/api/main.go", "")
+	plant(t, imagined, "bin/api", "#!/bin/sh\nprintf 'Usage:\\n  planted\\n      --planted ($PLANTED)\\n'\n")
+	require.Equal(t, []string{"api planted", "api --planted", "api $PLANTED"}, lostOptions(t, imagined))
+}
+
+// TestReleasedClientAndMetrics runs the release's Go client against both builds.
+func TestReleasedClientAndMetrics(t *testing.T) {
+	t.Parallel()
+	released := stack.PreviousTree(t)
 	metrics := map[string][]string{}
-	defer func() { require.Subset(t, metrics[current], metrics[released]) }() // It names what is missing after a timeout.
-	for _, tree := range []string{released, current} {
-		s := newStack(t, tree, startSimulator(t, simKind).carriersFile)
-		services := []*daemon.Program{s.start("api", "serve"), s.start("worker")}
-		out, err := s.command(released, "example").CombinedOutput()
+	defer func() { require.Subset(t, metrics[stack.Current], metrics[released]) }() // It names what is missing after a timeout.
+	for _, tree := range []string{released, stack.Current} {
+		s := newInstallation(t, tree, stack.StartSimulator(t, stack.SimKind).CarriersFile)
+		services := []*daemon.Program{s.Start("api", "serve"), s.Start("worker")}
+		out, err := s.Command(released, "example").CombinedOutput()
 		require.NoError(t, err, "%s", out)
-		require.Equal(t, []string{string(out)}, s.query(`SELECT 'bought: ' || tracking_no || E'\n' FROM labels`))
-		s.finish(simKind.order(1), http.StatusCreated)
+		require.Equal(t, []string{string(out)}, s.Query(`SELECT 'bought: ' || tracking_no || E'\n' FROM labels`))
+		s.Finish(stack.SimKind.Order(1), http.StatusCreated)
 		// Some gauges appear only after a periodic task has run.
-		s.await("all of the release's metrics are exported", func() bool {
+		s.Await("all of the release's metrics are exported", func() bool {
 			metrics[tree] = nil
 			for _, running := range services {
-				page := s.get(running.AdminURL + "/metrics").body
+				page := s.Get(running.AdminURL + "/metrics").Body
 				metrics[tree] = append(metrics[tree], regexp.MustCompile(`# TYPE waybill_.*`).FindAllString(page, -1)...)
 			}
 			return !slices.ContainsFunc(metrics[released], func(m string) bool { return !slices.Contains(metrics[tree], m) })
@@ -110,22 +156,42 @@ func testReleasedClientAndMetrics(t *testing.T, released string) {
 	require.NotEmpty(t, metrics[released])
 }
 
-// testMetricNames compares the names in the source, because many metrics appear only once their feature is used.
-func testMetricNames(t *testing.T, released string) {
-	names := func(revision ...string) []string {
-		args := append([]string{"grep", "-ohE", `"waybill_[a-z0-9_]*[a-z0-9]"`}, revision...)
-		return strings.Fields(tool(t, current, "git", append(args, "--", "*.go", ":!*_test.go", ":!test", ":!bench")...))
-	}
-	require.Subset(t, names(), names(commit(released)))
+// TestReleasedExampleBuilds builds the source of the release's example program with this build's client, and buys a label with it.
+func TestReleasedExampleBuilds(t *testing.T) {
+	t.Parallel()
+	tree := t.TempDir()
+	tool(t, stack.Current, "go", "build", "-o", filepath.Join(tree, "bin/example"), filepath.Join(stack.PreviousTree(t), "client/example/main.go"))
+	sim := stack.StartSimulator(t, stack.SimKind)
+	s := newInstallation(t, stack.Current, sim.CarriersFile)
+	s.Restart(stack.Current)
+	out, err := s.Launcher(tree).Run(t.Context(), "example")
+	require.NoError(t, err)
+	require.Equal(t, []string{out}, s.Query(`SELECT 'bought: ' || tracking_no FROM labels`))
+	s.requireBoughtOnce(sim)
 }
 
-func testReleasedConfigurationLoads(t *testing.T, released string) {
+// TestMetricAndVariableNames compares the names in the source, because many metrics appear only once their feature is used, and
+// the help leaves out some variables.
+func TestMetricAndVariableNames(t *testing.T) {
+	t.Parallel()
+	for _, pattern := range []string{`"waybill_[a-z0-9_]*[a-z0-9]"`, `"WAYBILL_[A-Z0-9_]*[A-Z0-9]"`} {
+		names := func(revision ...string) []string {
+			args := append([]string{"grep", "-ohE", pattern}, revision...)
+			return strings.Fields(tool(t, stack.Current, "git", append(args, "--", "*.go", ":!*_test.go", ":!test", ":!bench")...))
+		}
+		released := names(commit(stack.PreviousTree(t)))
+		require.Empty(t, missing(released, names()))
+		require.NotEmpty(t, missing(released, names("d895741")), "the comparison must fail for a build that lacks names, as release 0.1 does")
+	}
+}
+
+func TestReleasedConfigurationLoads(t *testing.T) {
+	t.Parallel()
+	released := stack.PreviousTree(t)
 	// The example's entries are commented out.
 	example := regexp.MustCompile(`(?m)^# (.*)`).ReplaceAllString(testfile.Read(t, filepath.Join(released, "carriers.example.yaml")), "$1")
-	prefixes := map[string]string{}
-	if includes(t, released, "e7ae5a9f") { // Its examples are sandbox accounts, which need test keys.
-		prefixes = map[string]string{"EASYPOST_API_KEY": "EZTK", "SHIPENGINE_API_KEY": "TEST_"}
-	}
+	// They are sandbox accounts, which need test keys.
+	prefixes := map[string]string{"EASYPOST_API_KEY": "EZTK", "SHIPENGINE_API_KEY": "TEST_"}
 	for path, entries := range map[string]int{
 		filepath.Join(released, "carriers.yaml"):        1,
 		filepath.Join(released, "deploy/carriers.yaml"): 1,
@@ -137,23 +203,25 @@ func testReleasedConfigurationLoads(t *testing.T, released string) {
 	}
 }
 
-func testReleasedClientTakesCancellationAndExpiryAsFinal(t *testing.T, released string) {
+func TestReleasedClientTakesCancellationAndExpiryAsFinal(t *testing.T) {
+	t.Parallel()
+	released := stack.PreviousTree(t)
 	for _, reason := range []string{"cancelled", "expired"} {
-		s := newStack(t, current, startSimulator(t, simKind).carriersFile)
-		s.start("api", "serve")
-		client, out := s.command(released, "example"), new(strings.Builder)
+		s := newInstallation(t, stack.Current, stack.StartSimulator(t, stack.SimKind).CarriersFile)
+		s.Start("api", "serve")
+		client, out := s.Command(released, "example"), new(strings.Builder)
 		client.Stderr = out
 		require.NoError(t, client.Start())
 		const ids = `SELECT intent_id::text FROM label_intents`
-		s.await("the order is stored", func() bool { return len(s.query(ids)) == 1 })
+		s.Await("the order is stored", func() bool { return len(s.Query(ids)) == 1 })
 		if reason == "cancelled" {
-			s.send(http.MethodDelete, s.url+"/v1/intents/"+s.query(ids)[0], order{})
+			s.Send(http.MethodDelete, s.URL+"/v1/intents/"+s.Query(ids)[0], stack.Order{})
 		} else {
-			s.query(`UPDATE label_intents SET buy_by = created_at RETURNING ''`)
-			s.start("worker")
+			s.Query(`UPDATE label_intents SET buy_by = created_at RETURNING ''`)
+			s.Start("worker")
 		}
 		require.Error(t, client.Wait())
 		require.Contains(t, out.String(), "carrier_rejected", "a code that the released client maps to ErrRefused")
-		require.Equal(t, []string{reason}, s.query(`SELECT end_reason FROM label_intents`))
+		require.Equal(t, []string{reason}, s.Query(`SELECT end_reason FROM label_intents`))
 	}
 }

@@ -10,11 +10,12 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/simulator"
+	"waybill/test/stack"
 )
 
 func testUpgrade(t *testing.T, released string) {
-	for _, k := range kinds {
-		t.Run(k.name, func(t *testing.T) {
+	for _, k := range stack.Kinds {
+		t.Run(k.Name, func(t *testing.T) {
 			t.Parallel()
 			upgradeKind(t, released, k)
 		})
@@ -28,65 +29,70 @@ func TestUpgradeUSPS(t *testing.T) {
 	for _, released := range releaseTrees(t) {
 		t.Run(commit(released), func(t *testing.T) {
 			t.Parallel()
-			k := uspsKind
+			k := stack.USPSKind
 			if includes(t, released, "e30978c4") {
-				k.entry += ", lookup_processing: 1s, lookup_lag: 1s"
+				k.Entry += ", lookup_processing: 1s, lookup_lag: 1s"
 			}
 			upgradeKind(t, released, k)
 		})
 	}
 }
 
-func testUpgradeUPS(t *testing.T, released string) { upgradeKind(t, released, upsKind) }
+func testUpgradeUPS(t *testing.T, released string) { upgradeKind(t, released, stack.UPSKind) }
 
 // upgradeKind stores intents in every state with the release, kills it with two calls open, and continues
 // with this build. It then rolls back, if the release is the previous one.
-func upgradeKind(t *testing.T, released string, k kind) {
-	sim := startSimulator(t, k)
-	s := newStack(t, released, sim.carriersFile, "WAYBILL_REVIEW_AFTER=1s")
-	s.shortenLease()
-	api, worker := s.start("api", "serve"), s.start("worker")
+func upgradeKind(t *testing.T, released string, k stack.Kind) {
+	sim := stack.StartSimulator(t, k)
+	s := newInstallation(t, released, sim.CarriersFile, "WAYBILL_REVIEW_AFTER=1s")
+	s.ShortenLease()
+	api, worker := s.Start("api", "serve"), s.Start("worker")
 	history := storeHistory(s, sim, k)
-	paid, unpaid, pending := k.order(11), k.order(12), k.order(13)
-	paidCall := openCall(s, sim, paid, simulator.HangAfterCharge)
-	unpaidCall := openCall(s, sim, unpaid, simulator.HangBeforeCharge)
+	paid, unpaid, pending := k.Order(11), k.Order(12), k.Order(13)
+	paidCall := s.OpenCall(sim, paid, simulator.HangAfterCharge)
+	unpaidCall := s.OpenCall(sim, unpaid, simulator.HangBeforeCharge)
 	worker.Kill()
-	require.Equal(t, http.StatusAccepted, s.post(pending).status)
+	require.Equal(t, http.StatusAccepted, s.Post(pending).Status)
 
-	s.switchTo(current)
-	history.requireUnchanged(s) // The released API still serves during a rolling upgrade.
+	s.migrate()
+	if isPrevious(t, released) {
+		history.requireUnchanged(s) // The released API still serves during a rolling upgrade.
+	}
 	api.Kill()
-	s.start("api", "serve")
-	s.start("worker")
+	s.Start("api", "serve")
+	s.Start("worker")
 	history.requireUnchanged(s)
-	s.finish(pending, http.StatusCreated)
+	s.Finish(pending, http.StatusCreated)
 
-	if k.class == simulator.Blind {
-		for _, o := range []order{paid, unpaid, k.order(inDoubtOrder)} {
-			require.Equal(t, "purchase_in_doubt", s.finish(o, http.StatusConflict).field("code"))
+	if k.Class == simulator.Blind {
+		for _, o := range []stack.Order{paid, unpaid, k.Order(inDoubtOrder)} {
+			require.Equal(t, "purchase_in_doubt", s.Finish(o, http.StatusConflict).Field("code"))
 		}
 	} else {
-		s.finish(paid, http.StatusCreated)
-		s.finish(unpaid, http.StatusCreated)
-		resent := sim.takeCalls()
-		require.Contains(t, resent, unpaidCall, "the same path, key and bytes")
-		if k.class == simulator.Keyed && k.name != "usps" {
+		s.Finish(paid, http.StatusCreated)
+		s.Finish(unpaid, http.StatusCreated)
+		resent := sim.TakeCalls()
+		if k.Class == simulator.Keyed { // Only these accounts get a key again, so only their requests must keep their bytes.
+			require.Contains(t, resent, unpaidCall, "the same path, key and bytes")
+		}
+		if k.Class == simulator.Keyed && k.Name != "usps" {
 			require.Contains(t, resent, paidCall, "the same path, key and bytes")
 		} else {
-			require.NotContains(t, resent, paidCall, "a lookup finds the label")
+			require.NotContains(t, resent, paidCall)
+			require.Equal(t, []string{"lookup"}, s.Query(`SELECT learned_by FROM labels WHERE created_by_key = $1`, paid.Key))
 		}
 	}
-	require.ElementsMatch(t, s.query(`SELECT reference FROM label_intents WHERE state = 'purchased' OR idem_key = $1`, paid.key),
-		sim.charged(), "one charge per label")
+	require.ElementsMatch(t, s.Query(`SELECT reference FROM label_intents WHERE state = 'purchased' OR idem_key = $1`, paid.Key),
+		sim.Charged(), "one charge per label")
 
-	require.NotEmpty(t, s.query(`DELETE FROM idempotency_keys WHERE state = 'completed' RETURNING idem_key`))
+	require.NotEmpty(t, s.Query(`DELETE FROM idempotency_keys WHERE state = 'completed' RETURNING idem_key`))
 	history.requireUnchanged(s)
 
 	if isPrevious(t, released) {
-		history.replays[pending] = s.post(pending)
-		s.restart(released)
+		history.replays[pending] = s.Post(pending)
+		s.Restart(released)
 		history.requireUnchanged(s)
-		s.finish(k.order(14), http.StatusCreated)
+		s.Finish(k.Order(14), http.StatusCreated)
 	}
 }
 
@@ -94,65 +100,67 @@ const inDoubtOrder = 5
 
 // history holds responses that the release gave.
 type history struct {
-	replays map[order]response
-	reads   map[string]response
+	replays map[stack.Order]stack.Response
+	reads   map[string]stack.Response
 }
 
-func newHistory() history { return history{map[order]response{}, map[string]response{}} }
+func newHistory() history {
+	return history{map[stack.Order]stack.Response{}, map[string]stack.Response{}}
+}
 
 // read waits until each path can be read, and records the response.
-func (h history) read(s *stack, paths ...string) {
-	s.t.Helper()
+func (h history) read(s *installation, paths ...string) {
+	s.T.Helper()
 	for _, path := range paths {
-		s.await(path+" is available", func() bool { return s.get(s.url+path).status == http.StatusOK })
-		h.reads[path] = s.get(s.url + path)
+		s.Await(path+" is available", func() bool { return s.Get(s.URL+path).Status == http.StatusOK })
+		h.reads[path] = s.Get(s.URL + path)
 	}
 }
 
-func storeHistory(s *stack, sim *carrierSim, k kind) history {
+func storeHistory(s *installation, sim *stack.CarrierSim, k stack.Kind) history {
 	h := newHistory()
-	purchased, voided, rejected, failed := k.order(1), k.order(2), k.order(3), k.order(4)
-	for _, o := range []order{purchased, voided} {
-		h.replays[o] = s.finish(o, http.StatusCreated)
-		label := h.replays[o].location
+	purchased, voided, rejected, failed := k.Order(1), k.Order(2), k.Order(3), k.Order(4)
+	for _, o := range []stack.Order{purchased, voided} {
+		h.replays[o] = s.Finish(o, http.StatusCreated)
+		label := h.replays[o].Location
 		h.read(s, label+"/document")
 		if o == voided {
-			s.await("the label is voided", func() bool {
-				return s.send(http.MethodDelete, s.url+label, order{}).status == http.StatusOK
+			s.Await("the label is voided", func() bool {
+				return s.Send(http.MethodDelete, s.URL+label, stack.Order{}).Status == http.StatusOK
 			})
-			require.Contains(s.t, s.get(s.url+label).body, `"void_state":"voided"`)
+			require.Contains(s.T, s.Get(s.URL+label).Body, `"void_state":"voided"`)
 		}
 		h.read(s, label)
 	}
-	sim.refuseNext(k)
-	h.replays[rejected] = s.finish(rejected, http.StatusUnprocessableEntity)
-	if k.class == simulator.Blind {
-		for _, o := range []order{failed, k.order(inDoubtOrder)} {
-			sim.failNext(s.t, simulator.ResetBeforeCharge)
-			s.finish(o, http.StatusConflict)
+	sim.RefuseNext(k)
+	h.replays[rejected] = s.Finish(rejected, http.StatusUnprocessableEntity)
+	if k.Class == simulator.Blind {
+		for _, o := range []stack.Order{failed, k.Order(inDoubtOrder)} {
+			sim.FailNext(s.T, simulator.ResetBeforeCharge)
+			s.Finish(o, http.StatusConflict)
 		}
-		intent := s.get(s.url + "/v1/intents?idempotency_key=" + failed.key)
-		s.run(0, "api", "settle", intent.field("intent_id"), "--attempts", intent.field("attempts"),
+		intent := s.Get(s.URL + "/v1/intents?idempotency_key=" + failed.Key)
+		s.Run(0, "api", "settle", intent.Field("intent_id"), "--attempts", intent.Field("attempts"),
 			"--verdict=not_bought_give_up", "--actor=operator", "--why=ticket 7")
-		h.replays[failed] = s.finish(failed, http.StatusBadGateway)
+		h.replays[failed] = s.Finish(failed, http.StatusBadGateway)
 	}
 	return h
 }
 
-func (h history) requireUnchanged(s *stack) {
-	s.t.Helper()
+func (h history) requireUnchanged(s *installation) {
+	s.T.Helper()
 	for o, want := range h.replays {
-		require.Equal(s.t, want, s.post(o), o.key)
+		require.Equal(s.T, want, s.Post(o), o.Key)
 	}
 	for path, want := range h.reads {
-		got := s.get(s.url + path)
+		got := s.Get(s.URL + path)
 		for _, added := range addedFields {
-			if !added.MatchString(want.body) {
-				got.body = added.ReplaceAllString(got.body, "")
+			if !added.MatchString(want.Body) {
+				got.Body = added.ReplaceAllString(got.Body, "")
 			}
 		}
-		want.body, got.body = checkedAt.ReplaceAllString(want.body, ""), checkedAt.ReplaceAllString(got.body, "")
-		require.Equal(s.t, want, got, path)
+		want.Body, got.Body = checkedAt.ReplaceAllString(want.Body, ""), checkedAt.ReplaceAllString(got.Body, "")
+		require.Equal(s.T, want, got, path)
 	}
 }
 
@@ -167,14 +175,4 @@ var addedFields = []*regexp.Regexp{
 	regexp.MustCompile(`,"(return|held_by_operator)":true`),
 	// The current simulator declares these options, which an earlier release stores but does not offer.
 	regexp.MustCompile(`,"dangerous_goods","dry_ice","alcohol","return_address"`),
-}
-
-// openCall places an order and returns its purchase call, which the carrier leaves hanging.
-func openCall(s *stack, sim *carrierSim, o order, fault simulator.Fault) call {
-	sim.failNext(s.t, fault)
-	require.Equal(s.t, http.StatusAccepted, s.post(o).status)
-	s.await("the call hangs", func() bool { return len(sim.hanging) > 0 })
-	<-sim.hanging
-	calls := sim.takeCalls()
-	return calls[len(calls)-1]
 }

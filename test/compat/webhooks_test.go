@@ -13,21 +13,23 @@ import (
 
 	standardwebhooks "github.com/standard-webhooks/standard-webhooks/libraries/go"
 	"github.com/stretchr/testify/require"
+
+	"waybill/test/stack"
 )
 
 func testUndeliveredWebhookSurvives(t *testing.T, released string) {
-	redeliverAfterUpgrade(t, newStack(t, released, startSimulator(t, simKind).carriersFile))
+	redeliverAfterUpgrade(t, newInstallation(t, released, stack.StartSimulator(t, stack.SimKind).CarriersFile))
 }
 
 func testEncryptedWebhookSecret(t *testing.T, released string) {
 	key := base64.StdEncoding.EncodeToString(bytes.Repeat([]byte{7}, 32))
-	s := newStack(t, released, startSimulator(t, simKind).carriersFile, "WAYBILL_WEBHOOK_ENCRYPTION_KEYS="+key)
+	s := newInstallation(t, released, stack.StartSimulator(t, stack.SimKind).CarriersFile, "WAYBILL_WEBHOOK_ENCRYPTION_KEYS="+key)
 	redeliverAfterUpgrade(t, s)
-	require.Equal(t, []string{"aes-256-gcm"}, s.query(`SELECT encode(substr(secret, 1, 11), 'escape') FROM webhook_endpoints`))
+	require.Equal(t, []string{"aes-256-gcm"}, s.Query(`SELECT encode(substr(secret, 1, 11), 'escape') FROM webhook_endpoints`))
 }
 
 // redeliverAfterUpgrade refuses the release's delivery, and verifies the retry that this build sends.
-func redeliverAfterUpgrade(t *testing.T, s *stack) {
+func redeliverAfterUpgrade(t *testing.T, s *installation) {
 	type delivery struct {
 		header http.Header
 		body   []byte
@@ -44,18 +46,18 @@ func redeliverAfterUpgrade(t *testing.T, s *stack) {
 		w.WriteHeader(http.StatusServiceUnavailable)
 	}))
 	t.Cleanup(endpoint.Close)
-	verifier, err := standardwebhooks.NewWebhook(s.run(0, "api", "webhooks", "create", "--caller=shop", "--url", endpoint.URL))
+	verifier, err := standardwebhooks.NewWebhook(s.Run(0, "api", "webhooks", "create", "--caller=shop", "--url", endpoint.URL))
 	require.NoError(t, err)
-	s.start("api", "serve")
-	worker := s.start("worker")
-	s.finish(simKind.order(1), http.StatusCreated)
-	s.await("a delivery fails", func() bool { return len(s.query(`SELECT '' FROM webhook_deliveries WHERE failures > 0`)) > 0 })
+	s.Start("api", "serve")
+	worker := s.Start("worker")
+	s.Finish(stack.SimKind.Order(1), http.StatusCreated)
+	s.Await("a delivery fails", func() bool { return len(s.Query(`SELECT '' FROM webhook_deliveries WHERE failures > 0`)) > 0 })
 	worker.Kill()
 
-	s.switchTo(current)
+	s.migrate()
 	upgraded.Store(true)
-	s.start("worker")
-	s.await("the event is delivered", func() bool { return accepted.Load() != nil })
+	s.Start("worker")
+	s.Await("the event is delivered", func() bool { return accepted.Load() != nil })
 	before, after := refused.Load(), accepted.Load()
 	require.Equal(t, string(before.body), string(after.body))
 	require.Equal(t, before.header.Get("Webhook-Id"), after.header.Get("Webhook-Id"))

@@ -29,7 +29,7 @@ func TestReleasedRoles(t *testing.T) {
 	}
 }
 
-// upgradeWithRoles expects the released worker to keep buying after the migration only if it is the previous release.
+// upgradeWithRoles keeps the released programs running through the migration only if they are the previous release's.
 func upgradeWithRoles(t *testing.T, released, ours version, previous bool) {
 	database := testdb.Empty(t)
 	out, err := released.run(t, database, "api", "migrate")
@@ -39,19 +39,21 @@ func upgradeWithRoles(t *testing.T, released, ours version, previous bool) {
 	carrier := startCarrier(t, simulator.Faults{}, hooks{})
 	u := &upgrade{stack: newStack(t, carrier, settings{database: database, key: key}), apis: map[version]*process{}}
 	u.roles = releasedRoles(t, u, released, database)
-	u.begin(released, "api", "serve")
+	stopOldAPI := u.begin(released, "api", "serve")
 	stopOldWorker := u.begin(released, "worker")
 	u.order(released, 1)
 
+	if !previous {
+		stopOldWorker()
+		a, err := u.post(t.Context(), u.apis[released], orderOf(2))
+		require.NoError(t, err)
+		require.Equal(t, "202", a.said())
+		stopOldAPI()
+	}
 	out, err = ours.run(t, database, "api", "migrate")
 	require.NoError(t, err, out)
 	if previous {
 		u.order(released, 2)
-	} else {
-		a, err := u.post(t.Context(), u.apis[released], orderOf(2))
-		require.NoError(t, err)
-		require.Equal(t, "202", a.said())
-		u.awaitCount(1, `SELECT count(*) FROM idempotency_keys WHERE lease_token = 'ffffffff-ffff-ffff-ffff-ffffffffffff'`)
 	}
 	stopOldWorker()
 	u.begin(ours, "api", "serve")

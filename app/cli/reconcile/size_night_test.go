@@ -26,9 +26,6 @@ import (
 
 var sizeParcels = flag.Int("size.parcels", 1_000_000, "the labels and billed parcels of TestLargeNight")
 
-// parcelsPerGiB keeps a file within the limit of release 0.7.0.
-const parcelsPerGiB = 340_000
-
 // TestLargeNight measures the nights of one UPS account, with this build and with the previous release. It asserts only the
 // amounts. It reads the CPU time of the whole server, so it must run alone.
 func TestLargeNight(t *testing.T) {
@@ -36,17 +33,17 @@ func TestLargeNight(t *testing.T) {
 	current := filepath.Join(t.TempDir(), "reconcile")
 	out, err := exec.CommandContext(t.Context(), "go", "build", "-o", current, "waybill/cmd/reconcile").CombinedOutput()
 	require.NoError(t, err, string(out))
-	now := setup(t).playLargeNights(current, *sizeParcels)
+	now := setup(t).playLargeNights(current)
 	previous := os.Getenv("PREVIOUS_RELEASE")
 	if previous == "" {
 		return
 	}
-	for i, before := range setup(t).playLargeNights(filepath.Join(previous, "bin", "reconcile"), parcelsPerGiB) {
+	for i, before := range setup(t).playLargeNights(filepath.Join(previous, "bin", "reconcile")) {
 		t.Logf("%-14s %.3f times the previous release's CPU time", before.what, (now[i].process+now[i].postgres).Seconds()/(before.process+before.postgres).Seconds())
 	}
 }
 
-func (b *bundle) playLargeNights(binary string, parcelsPerFile int) (costs []commandCost) {
+func (b *bundle) playLargeNights(binary string) (costs []commandCost) {
 	parcels, config := *sizeParcels, "--config="+b.nightlyConfig("")
 	night := func(what, day string) {
 		costs = append(costs, b.cost(binary, what, "nightly", config, "--as-of="+day))
@@ -59,10 +56,7 @@ func (b *bundle) playLargeNights(binary string, parcelsPerFile int) (costs []com
 	finding := testdb.Value[string](b.t, b.pool, `SELECT finding_id FROM findings`)
 	costs = append(costs, b.cost(binary, "one credit", "credits", "record", finding, "--amount=1.00", "--date=2015-03-03", "--reference=R1", "--actor=clerk"))
 
-	var cents int64
-	for first := 1; first <= parcels; first += parcelsPerFile {
-		cents += b.writeUPS(fmt.Sprint("U", first), "2015-03-07", first, min(first+parcelsPerFile-1, parcels), "10.00")
-	}
+	cents := b.writeUPS("U1", "2015-03-07", 1, parcels, "10.00")
 	night("billed night", "2015-03-07")
 	require.Equal(b.t, cents, testdb.Value[int64](b.t, b.pool, `SELECT sum(cents)::bigint FROM invoice_totals WHERE invoice_no <> 'U0' AND foots`))
 	require.Equal(b.t, 1, strings.Count(b.reported("2015-03-07/ups/accruals.csv"), "\n"), "nothing is accrued")

@@ -1,6 +1,6 @@
-//go:build compat
+//go:build drills
 
-package compat
+package drills
 
 import (
 	"net/http"
@@ -14,6 +14,7 @@ import (
 	"waybill/internal/pgcluster"
 	"waybill/test/pgrig"
 	"waybill/test/seaweed"
+	"waybill/test/stack"
 )
 
 type event struct {
@@ -26,31 +27,31 @@ func TestDrillsOfLosslessEvents(t *testing.T) {
 	t.Parallel()
 	plain, declared, marker := managedConfig{}, managedConfig{declared: true}, managedConfig{store: seaweed.Start(t)}
 	move := func(mode pgcluster.StopMode) func(*managed) {
-		return func(m *managed) { m.leadTo(pgrig.Move(m.t, m.cluster, mode)) }
+		return func(m *managed) { m.leadTo(pgrig.Move(m.T, m.cluster, mode)) }
 	}
 	crash, reschedule := move(pgcluster.Immediate), move(pgcluster.Fast)
 	restarted := func(happen func(*managed)) func(*managed) {
 		return func(m *managed) {
-			m.stop()
+			m.Stop()
 			happen(m)
-			m.restart(current)
+			m.Restart(stack.Current)
 		}
 	}
-	newPort := restarted(func(m *managed) { m.moveTo(ownerURL(serverAddress(pgrig.Move(m.t, m.cluster, pgcluster.Fast)))) })
+	newPort := restarted(func(m *managed) { m.moveTo(ownerURL(serverAddress(pgrig.Move(m.T, m.cluster, pgcluster.Fast)))) })
 	for name, e := range map[string]event{
 		"NodeLost/ProcessesRun": {plain, func(m *managed) { m.underLoad(func() { crash(m) }) }},
 		"NodeLost/OnlyTheAPIRuns": {plain, func(m *managed) {
-			m.running[1].Kill()
+			m.Running[1].Kill()
 			crash(m)
-			m.start("worker")
+			m.Start("worker")
 		}},
 		"NodeLost/Declared": {declared, restarted(crash)},
 		"NodeLost/Marker":   {marker, restarted(crash)},
 		"Rescheduled":       {plain, restarted(reschedule)},
 		"RescheduledAfterANewName": {plain, func(m *managed) {
-			m.name = pgrig.NewEndpoint(m.t, m.cluster)
+			m.name = pgrig.NewEndpoint(m.T, m.cluster)
 			m.moveTo(strings.Replace(ownerURL(m.name.Address()), "127.0.0.1", "localhost", 1))
-			m.restart(current)
+			m.Restart(stack.Current)
 			m.resumes()
 			restarted(reschedule)(m)
 		}},
@@ -62,22 +63,22 @@ func TestDrillsOfLosslessEvents(t *testing.T) {
 		}},
 		"SynchronousSwitchoverAfterTwoDays": {plain, func(m *managed) {
 			standby := m.standby(true)
-			m.stop()
-			require.NoError(m.t, standby.Restart(m.t.Context(), pgcluster.Fast)) // The update begins with the standby.
-			age(m.t, m.cluster, "2 days")
+			m.Stop()
+			require.NoError(m.T, standby.Restart(m.T.Context(), pgcluster.Fast)) // The update begins with the standby.
+			age(m.T, m.cluster, "2 days")
 			m.promote(standby, pgcluster.Fast)
-			m.restart(current)
+			m.Restart(stack.Current)
 		}},
 		"Neon/WakesAfterTwoDays": {managedConfig{neon: true}, restarted(func(m *managed) {
-			age(m.t, m.cluster, "2 days")
+			age(m.T, m.cluster, "2 days")
 			crash(m)
 		})},
 		"Aurora/ProcessesRun": {managedConfig{aurora: true}, crash},
 		"Aurora/Declared":     {managedConfig{aurora: true, declared: true}, restarted(crash)},
 		"Aurora/FunctionsAppear": {managedConfig{aurora: true}, restarted(func(m *managed) {
-			asSuperuser(m.t, m.cluster, `GRANT EXECUTE ON FUNCTION pg_current_wal_lsn, pg_walfile_name TO PUBLIC`)
-			require.NoError(m.t, m.cluster.Restart(m.t.Context(), pgcluster.Fast))
-			m.db.Reset()
+			asSuperuser(m.T, m.cluster, `GRANT EXECUTE ON FUNCTION pg_current_wal_lsn, pg_walfile_name TO PUBLIC`)
+			require.NoError(m.T, m.cluster.Restart(m.T.Context(), pgcluster.Fast))
+			m.DB.Reset()
 		})},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -96,18 +97,18 @@ func TestDrillsOfRestoresUnderTheSameURL(t *testing.T) {
 	// snapshot restores a backup of the given age on another server, while all processes are stopped.
 	snapshot := func(interval, command string) func(*managed) {
 		return func(m *managed) {
-			backup := pgrig.BaseBackup(m.t, m.cluster)
+			backup := pgrig.BaseBackup(m.T, m.cluster)
 			lost := m.lose()
-			m.stop()
-			m.leadTo(pgrig.StartFrom(m.t, backup))
-			age(m.t, m.cluster, interval)
+			m.Stop()
+			m.leadTo(pgrig.StartFrom(m.T, backup))
+			age(m.T, m.cluster, interval)
 			if m.config.aurora {
-				asSuperuser(m.t, m.cluster, `INSERT INTO clean_start DEFAULT VALUES`) // Aurora keeps unlogged tables.
+				asSuperuser(m.T, m.cluster, `INSERT INTO clean_start DEFAULT VALUES`) // Aurora keeps unlogged tables.
 			}
 			if m.config.neon {
-				asSuperuser(m.t, m.cluster, `ALTER DATABASE waybill SET neon.timeline_id = 'b'`)
+				asSuperuser(m.T, m.cluster, `ALTER DATABASE waybill SET neon.timeline_id = 'b'`)
 			}
-			m.restart(current)
+			m.Restart(stack.Current)
 			m.holds(lost, command)
 		}
 	}
@@ -120,48 +121,48 @@ func TestDrillsOfRestoresUnderTheSameURL(t *testing.T) {
 		"Aurora/Marker":             {managedConfig{aurora: true, store: s3}, snapshot("0", "begin")},
 		"Aurora": {managedConfig{aurora: true}, func(m *managed) {
 			report := m.doctor()
-			require.Contains(m.t, report, "warn  no protection by system identifier and timeline: the server refuses")
-			require.Contains(m.t, report, "- a snapshot or base backup that is restored at the server's own address")
+			require.Contains(m.T, report, "warn  no protection by system identifier and timeline: the server refuses")
+			require.Contains(m.T, report, "- a snapshot or base backup that is restored at the server's own address")
 			snapshot("0", "dismiss")(m)
-			require.Less(m.t, m.refusals(), 15, "each process and command tries the functions once, not every second")
+			require.Less(m.T, m.refusals(), 15, "each process and command tries the functions once, not every second")
 		}},
 		"PointInTime/Declared": {managedConfig{declared: true}, func(m *managed) {
-			require.Contains(m.t, m.doctor(), "within five minutes of being taken")
-			backup := pgrig.BaseBackup(m.t, m.cluster)
+			require.Contains(m.T, m.doctor(), "within five minutes of being taken")
+			backup := pgrig.BaseBackup(m.T, m.cluster)
 			target := time.Now()
 			lost := m.lose()
-			m.stop()
-			m.leadTo(pgrig.RestoreTo(m.t, m.cluster, backup, target))
-			m.restart(current)
+			m.Stop()
+			m.leadTo(pgrig.RestoreTo(m.T, m.cluster, backup, target))
+			m.Restart(stack.Current)
 			m.holds(lost, "begin")
 		}},
 		"InPlace/TheAPIReconnectsLate": {managedConfig{declared: true}, func(m *managed) {
-			backup := pgrig.BaseBackup(m.t, m.cluster)
+			backup := pgrig.BaseBackup(m.T, m.cluster)
 			lost := m.lose()
-			m.running[1].Kill()
-			api := m.running[0]
-			require.NoError(m.t, api.Signal(syscall.SIGSTOP))
-			pgrig.RestoreInPlace(m.t, m.cluster, backup)
-			m.db.Reset()
-			m.start("worker")
-			m.awaitTrue(`(SELECT lost_reason LIKE '%has not reported yet%' FROM database_lineage)`)
-			require.NoError(m.t, api.Signal(syscall.SIGCONT))
+			m.Running[1].Kill()
+			api := m.Running[0]
+			require.NoError(m.T, api.Signal(syscall.SIGSTOP))
+			pgrig.RestoreInPlace(m.T, m.cluster, backup)
+			m.DB.Reset()
+			m.Start("worker")
+			m.AwaitTrue(`(SELECT lost_reason LIKE '%has not reported yet%' FROM database_lineage)`)
+			require.NoError(m.T, api.Signal(syscall.SIGCONT))
 			m.holds(lost, "begin")
 		}},
 		"PausedAPIIsNoWitness": {managedConfig{}, func(m *managed) {
-			m.running[1].Kill()
-			lost, api := m.next(), m.running[0]
-			require.Equal(m.t, http.StatusAccepted, m.post(lost).status)
-			require.NoError(m.t, api.Signal(syscall.SIGSTOP))
-			pausedAt, backup := time.Now(), pgrig.BaseBackup(m.t, m.cluster)
-			worker := m.start("worker")
-			m.awaitTrue(`NOT EXISTS (SELECT FROM label_intents WHERE finished_at IS NULL)`)
-			m.await("the pause is too long for a stall", func() bool { return time.Since(pausedAt) > 7*time.Second })
+			m.Running[1].Kill()
+			lost, api := m.next(), m.Running[0]
+			require.Equal(m.T, http.StatusAccepted, m.Post(lost).Status)
+			require.NoError(m.T, api.Signal(syscall.SIGSTOP))
+			pausedAt, backup := time.Now(), pgrig.BaseBackup(m.T, m.cluster)
+			worker := m.Start("worker")
+			m.AwaitTrue(`NOT EXISTS (SELECT FROM label_intents WHERE finished_at IS NULL)`)
+			m.Await("the pause is too long for a stall", func() bool { return time.Since(pausedAt) > 7*time.Second })
 			worker.Kill()
-			m.leadTo(pgrig.StartFrom(m.t, backup))
-			require.NoError(m.t, api.Signal(syscall.SIGCONT))
-			m.awaitTrue(`EXISTS (SELECT FROM lineage_witnesses WHERE cardinality(servers) = 2)`)
-			m.start("worker")
+			m.leadTo(pgrig.StartFrom(m.T, backup))
+			require.NoError(m.T, api.Signal(syscall.SIGCONT))
+			m.AwaitTrue(`EXISTS (SELECT FROM lineage_witnesses WHERE cardinality(servers) = 2)`)
+			m.Start("worker")
 			m.holds(lost, "dismiss")
 		}},
 	} {

@@ -1,6 +1,6 @@
-//go:build compat
+//go:build drills
 
-package compat
+package drills
 
 import (
 	"context"
@@ -30,6 +30,7 @@ import (
 	"waybill/test/pgrig"
 	"waybill/test/rig"
 	"waybill/test/seaweed"
+	"waybill/test/stack"
 	"waybill/test/testfile"
 )
 
@@ -38,12 +39,12 @@ const carrierText = "Marigold Lane"
 
 // watched is an installation with default settings, in which each dependency can fail alone.
 type watched struct {
-	*stack
+	*stack.Stack
 
-	account               kind
+	account               stack.Kind
 	cluster               *pgcluster.Cluster
 	apiRoute, workerRoute *pgrig.Endpoint
-	sim                   *carrierSim
+	sim                   *stack.CarrierSim
 	carrier, store        *front
 
 	// later has the further steps of an incident, by the time since its start.
@@ -52,9 +53,9 @@ type watched struct {
 
 func newWatched(t *testing.T, c incident, s3 *seaweed.Server) *watched {
 	t.Helper()
-	w := &watched{account: c.account, cluster: pgrig.Primary(t), sim: startSimulator(t, c.account)}
+	w := &watched{account: c.account, cluster: pgrig.Primary(t), sim: stack.StartSimulator(t, c.account)}
 	w.apiRoute, w.workerRoute = pgrig.NewEndpoint(t, w.cluster), pgrig.NewEndpoint(t, w.cluster)
-	w.carrier = newFront(t, w.sim.url)
+	w.carrier = newFront(t, w.sim.URL)
 	trusted := pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: w.carrier.server.Certificate().Raw})
 	env := []string{"SSL_CERT_FILE=" + testfile.Temp(t, "ca.pem", string(trusted))}
 	if c.useStore {
@@ -62,13 +63,13 @@ func newWatched(t *testing.T, c incident, s3 *seaweed.Server) *watched {
 		env = append(env, "WAYBILL_DOCUMENT_STORE="+w.store.server.URL+"/"+seaweed.Bucket+"/labels?region="+seaweed.Region,
 			"AWS_ACCESS_KEY_ID="+seaweed.AccessKey, "AWS_SECRET_ACCESS_KEY="+seaweed.SecretKey)
 	}
-	tree := current
+	tree := stack.Current
 	if c.previous {
-		tree = previousTree(t)
+		tree = stack.PreviousTree(t)
 	}
-	carriers := strings.ReplaceAll(testfile.Read(t, w.sim.carriersFile), w.sim.url, w.carrier.server.URL)
-	w.stack = newStackOn(t, w.cluster.URL("postgres"), tree, testfile.Temp(t, "carriers.yaml", carriers), env...)
-	w.env = slices.DeleteFunc(w.env, func(v string) bool {
+	carriers := strings.ReplaceAll(testfile.Read(t, w.sim.CarriersFile), w.sim.URL, w.carrier.server.URL)
+	w.Stack = stack.New(t, w.cluster.URL("postgres"), tree, testfile.Temp(t, "carriers.yaml", carriers), env...)
+	w.Env = slices.DeleteFunc(w.Env, func(v string) bool {
 		return strings.HasPrefix(v, "WAYBILL_LEASE=") || strings.HasPrefix(v, "WAYBILL_CARRIER_TIMEOUT=")
 	})
 	w.exec(`CREATE ROLE api LOGIN PASSWORD 'drill'; CREATE ROLE worker LOGIN PASSWORD 'drill'`)
@@ -79,19 +80,19 @@ func newWatched(t *testing.T, c incident, s3 *seaweed.Server) *watched {
 	return w
 }
 
-func (w *watched) exec(sql string) { pgrig.Exec(w.t, w.cluster, sql) }
+func (w *watched) exec(sql string) { pgrig.Exec(w.T, w.cluster, sql) }
 
 // makeDurable undoes the settings of a test cluster for which DatabaseNotDurable pages.
 func (w *watched) makeDurable(cluster *pgcluster.Cluster) {
-	pgrig.Set(w.t, cluster, "fsync", "on")
-	pgrig.Set(w.t, cluster, "full_page_writes", "on")
+	pgrig.Set(w.T, cluster, "fsync", "on")
+	pgrig.Set(w.T, cluster, "full_page_writes", "on")
 }
 
-func (w *watched) migrate() { w.run(0, "api", "migrate", "--api-role=api", "--worker-role=worker") }
+func (w *watched) migrate() { w.Run(0, "api", "migrate", "--api-role=api", "--worker-role=worker") }
 
 // startVia starts a program with the database role of the same name.
 func (w *watched) startVia(route *pgrig.Endpoint, program string, args ...string) {
-	w.start(program, append(args, "--database-url=postgres://"+program+":drill@"+route.Address()+"/postgres?sslmode=disable")...)
+	w.Start(program, append(args, "--database-url=postgres://"+program+":drill@"+route.Address()+"/postgres?sslmode=disable")...)
 }
 
 func (w *watched) lockOutWorkers() func() { return w.lockOut("worker") }
@@ -113,23 +114,23 @@ func (w *watched) silence(route *pgrig.Endpoint) func() {
 
 func (w *watched) stopPostgres() func() {
 	w.cluster.Stop(pgcluster.Fast)
-	return func() { require.NoError(w.t, w.cluster.Restart(w.t.Context(), pgcluster.Fast)) }
+	return func() { require.NoError(w.T, w.cluster.Restart(w.T.Context(), pgcluster.Fast)) }
 }
 
 func (w *watched) makeReadOnly() func() {
-	pgrig.Set(w.t, w.cluster, "default_transaction_read_only", "on")
-	return func() { pgrig.Set(w.t, w.cluster, "default_transaction_read_only", "off") }
+	pgrig.Set(w.T, w.cluster, "default_transaction_read_only", "on")
+	return func() { pgrig.Set(w.T, w.cluster, "default_transaction_read_only", "off") }
 }
 
 // forget runs a statement in a transaction that stays open.
 func forget(sql string) func(*watched) func() {
 	return func(w *watched) func() {
-		conn, err := pgx.Connect(w.t.Context(), w.cluster.URL("postgres")+"&application_name=psql")
-		require.NoError(w.t, err)
-		end := func() { _ = conn.Close(context.WithoutCancel(w.t.Context())) }
-		w.t.Cleanup(end)
-		_, err = conn.Exec(w.t.Context(), `BEGIN; `+sql)
-		require.NoError(w.t, err)
+		conn, err := pgx.Connect(w.T.Context(), w.cluster.URL("postgres")+"&application_name=psql")
+		require.NoError(w.T, err)
+		end := func() { _ = conn.Close(context.WithoutCancel(w.T.Context())) }
+		w.T.Cleanup(end)
+		_, err = conn.Exec(w.T.Context(), `BEGIN; `+sql)
+		require.NoError(w.T, err)
 		return end
 	}
 }
@@ -141,10 +142,10 @@ func (w *watched) stopCarrier() func() {
 
 func (w *watched) replaceCertificate() func() {
 	public, private, err := ed25519.GenerateKey(nil)
-	require.NoError(w.t, err)
+	require.NoError(w.T, err)
 	template := &x509.Certificate{IPAddresses: []net.IP{net.IPv4(127, 0, 0, 1)}, NotAfter: time.Now().Add(time.Hour)}
 	der, err := x509.CreateCertificate(rand.Reader, template, template, public, private)
-	require.NoError(w.t, err)
+	require.NoError(w.T, err)
 	w.carrier.serve(w.carrier.proxy, tls.Certificate{Certificate: [][]byte{der}, PrivateKey: private})
 	return w.repairCarrier
 }
@@ -161,7 +162,7 @@ func (w *watched) revokeCredentials() func() {
 // repairCarrier also resumes the account, as the runbook advises.
 func (w *watched) repairCarrier() {
 	w.carrier.restore()
-	w.run(0, "waybill", "accounts", "resume", w.account.name, "--actor=ops", "--why=drill")
+	w.Run(0, "waybill", "accounts", "resume", w.account.Name, "--actor=ops", "--why=drill")
 }
 
 func (w *watched) stopStore() func() {
@@ -176,9 +177,9 @@ func (w *watched) breakSweep() func() {
 }
 
 func (w *watched) reconcile() {
-	invoice := testfile.Temp(w.t, "invoice.csv", w.get(w.sim.url+"/_sim/invoice").body)
-	config := fmt.Sprintf("{out: %q, timezone: UTC, carriers: %q, sources: [{folder: %q, carrier: sim}]}", w.t.TempDir(), w.sim.carriersFile, filepath.Dir(invoice))
-	w.run(0, "reconcile", "nightly", "--config", testfile.Temp(w.t, "reconcile.yaml", config))
+	invoice := testfile.Temp(w.T, "invoice.csv", w.Get(w.sim.URL+"/_sim/invoice").Body)
+	config := fmt.Sprintf("{out: %q, timezone: UTC, carriers: %q, sources: [{folder: %q, carrier: sim}]}", w.T.TempDir(), w.sim.CarriersFile, filepath.Dir(invoice))
+	w.Run(0, "reconcile", "nightly", "--config", testfile.Temp(w.T, "reconcile.yaml", config))
 }
 
 func (w *watched) missNightlyRun() func() {
@@ -188,20 +189,20 @@ func (w *watched) missNightlyRun() func() {
 }
 
 func (w *watched) breakOneWorker() func() {
-	w.startVia(pgrig.NewEndpoint(w.t, w.cluster), "worker")
+	w.startVia(pgrig.NewEndpoint(w.T, w.cluster), "worker")
 	w.workerRoute.Disconnect()
 	return nil
 }
 
 // failOver crashes the primary, and promotes its synchronous standby 30 seconds later.
 func (w *watched) failOver() func() {
-	standby := pgrig.Standby(w.t, w.cluster)
+	standby := pgrig.Standby(w.T, w.cluster)
 	w.makeDurable(standby)
-	pgrig.Set(w.t, w.cluster, "synchronous_standby_names", pgrig.StandbyName)
+	pgrig.Set(w.T, w.cluster, "synchronous_standby_names", pgrig.StandbyName)
 	w.later = map[time.Duration]func(){
 		15 * time.Second: func() { w.cluster.Stop(pgcluster.Immediate) },
 		45 * time.Second: func() {
-			pgrig.Promote(w.t, standby)
+			pgrig.Promote(w.T, standby)
 			w.apiRoute.MoveTo(standby)
 			w.workerRoute.MoveTo(standby)
 		},
@@ -211,13 +212,13 @@ func (w *watched) failOver() func() {
 
 // rollOut runs the previous release alone under the new rules for longer than they need to page, and then replaces it.
 func (w *watched) rollOut() func() {
-	w.tree = current
+	w.Tree = stack.Current
 	w.migrate()
 	replaceOldest := func(route *pgrig.Endpoint, program string, args ...string) func() {
 		return func() {
 			w.startVia(route, program, args...)
-			require.NoError(w.t, w.running[0].Terminate())
-			w.running = w.running[1:]
+			require.NoError(w.T, w.Running[0].Terminate())
+			w.Running = w.Running[1:]
 		}
 	}
 	w.later = map[time.Duration]func(){

@@ -1,6 +1,6 @@
-//go:build compat
+//go:build drills
 
-package compat
+package drills
 
 import (
 	"context"
@@ -20,6 +20,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/internal/daemon"
+	"waybill/test/stack"
 	"waybill/test/testfile"
 )
 
@@ -89,7 +90,7 @@ var firedAlert = regexp.MustCompile(`\{alertname="(\w+)", severity="(\w+)"\} ([0
 // alerts evaluates the shipped rules, and returns when each alert first fired, by severity and name.
 func (r *recording) alerts(t *testing.T) map[string]map[string]time.Duration {
 	t.Helper()
-	rules, err := filepath.Abs(current + "/deploy/alerts.yml")
+	rules, err := filepath.Abs(stack.Current + "/deploy/alerts.yml")
 	require.NoError(t, err)
 	steps := r.scrapes + int(heldFor/scrapeEvery)
 	var test strings.Builder

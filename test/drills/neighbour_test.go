@@ -1,6 +1,6 @@
-//go:build compat
+//go:build drills
 
-package compat
+package drills
 
 import (
 	"context"
@@ -20,6 +20,7 @@ import (
 	"waybill/internal/pgcluster"
 	"waybill/test/pgrig"
 	"waybill/test/rig"
+	"waybill/test/stack"
 	"waybill/test/testdb"
 	"waybill/test/testfile"
 )
@@ -31,11 +32,10 @@ func TestDrillsNeighbour(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			cluster := pgrig.Start(t, pgcluster.Config{Settings: map[string]string{"wal_level": "logical", "max_wal_senders": "5"}})
-			run(t, &neighbourhood{cluster: cluster, databaseURL: pgrig.OwnedDatabase(t, cluster), sim: startSimulator(t, simKind)})
+			run(t, &neighbourhood{cluster: cluster, databaseURL: pgrig.OwnedDatabase(t, cluster), sim: stack.StartSimulator(t, stack.SimKind)})
 		})
 	}
 	drill("Publication", drillPublication)
-	drill("UpgradesUnderPublication", drillUpgradesUnderPublication)
 	drill("MigrateDuringBackup", drillMigrateDuringBackup)
 	drill("SnapshotAndInvalidIndex", drillSnapshotAndInvalidIndex)
 	drill("AnotherProgramsRiver", drillAnotherProgramsRiver)
@@ -43,129 +43,116 @@ func TestDrillsNeighbour(t *testing.T) {
 
 // neighbourhood is a cluster with a database whose owner is no superuser.
 type neighbourhood struct {
-	*stack
+	*stack.Stack
 
 	cluster     *pgcluster.Cluster
 	databaseURL string
-	sim         *carrierSim
+	sim         *stack.CarrierSim
 }
 
 // install migrates with a build, and starts its API and worker.
 func (n *neighbourhood) install(t *testing.T, tree string) {
 	t.Helper()
-	n.stack = newStackOn(t, n.databaseURL, tree, n.sim.carriersFile)
-	n.restart(tree)
+	n.Stack = stack.New(t, n.databaseURL, tree, n.sim.CarriersFile)
+	n.Restart(tree)
 }
 
 // doctor returns the report, which always has a failure because the cluster runs without fsync.
-func (n *neighbourhood) doctor() string { return n.run(1, "waybill", "doctor") }
+func (n *neighbourhood) doctor() string { return n.Run(1, "waybill", "doctor") }
 
 // beginBackup starts a pg_dump that stalls, because nothing reads its output until finish is called.
 func (n *neighbourhood) beginBackup() (finish func()) {
-	n.t.Helper()
-	testdb.Exec(n.t, n.db, `CREATE TABLE ballast AS SELECT generate_series(1, 200000)`)
-	dump := exec.CommandContext(n.t.Context(), n.cluster.Program("pg_dump"), "--dbname="+n.databaseURL)
+	n.T.Helper()
+	testdb.Exec(n.T, n.DB, `CREATE TABLE ballast AS SELECT generate_series(1, 200000)`)
+	dump := exec.CommandContext(n.T.Context(), n.cluster.Program("pg_dump"), "--dbname="+n.databaseURL)
 	out, err := dump.StdoutPipe()
-	require.NoError(n.t, err)
-	require.NoError(n.t, dump.Start())
-	n.t.Cleanup(func() { _ = dump.Wait() })
+	require.NoError(n.T, err)
+	require.NoError(n.T, dump.Start())
+	n.T.Cleanup(func() { _ = dump.Wait() })
 	_, err = out.Read(make([]byte, 1)) // It writes only after it has locked every table.
-	require.NoError(n.t, err)
+	require.NoError(n.T, err)
 	return func() {
 		_, err := io.Copy(io.Discard, out)
-		require.NoError(n.t, err)
-		require.NoError(n.t, dump.Wait())
+		require.NoError(n.T, err)
+		require.NoError(n.T, dump.Wait())
 	}
 }
 
 func (n *neighbourhood) awaitMetric(pattern string) {
-	n.t.Helper()
+	n.T.Helper()
 	metric := regexp.MustCompile(`(?m)^` + pattern + `$`)
-	n.await(pattern, func() bool { return metric.MatchString(n.get(n.running[1].AdminURL + "/metrics").body) })
+	n.Await(pattern, func() bool { return metric.MatchString(n.Get(n.Running[1].AdminURL + "/metrics").Body) })
 }
-
-const publishAll = `CREATE PUBLICATION cdc FOR ALL TABLES`
 
 // drillPublication installs Waybill under a publication of all tables, and reconciles while a subscriber is connected.
 func drillPublication(t *testing.T, n *neighbourhood) {
 	admin := n.cluster.URL(pgrig.Owner)
-	testdb.Exec(t, testdb.Pool(t, admin), publishAll)
-	n.install(t, current)
+	testdb.Exec(t, testdb.Pool(t, admin), `CREATE PUBLICATION cdc FOR ALL TABLES`)
+	n.install(t, stack.Current)
 	subscriber, err := pgconn.Connect(t.Context(), admin+"&replication=database")
 	require.NoError(t, err)
 	defer func() { _ = subscriber.Close(context.WithoutCancel(t.Context())) }()
-	n.awaitTrue(`EXISTS (SELECT FROM pg_stat_replication)`)
+	n.AwaitTrue(`EXISTS (SELECT FROM pg_stat_replication)`)
 
-	invoice := invoiceFor(t, "2015-03-09", n.finish(simKind.order(1), http.StatusCreated))
-	testdb.Exec(t, n.db, `UPDATE labels SET bought_at = '2015-03-02T12:00:00Z'`)
+	invoice := stack.InvoiceFor(t, "2015-03-09", n.Finish(stack.SimKind.Order(1), http.StatusCreated))
+	testdb.Exec(t, n.DB, `UPDATE labels SET bought_at = '2015-03-02T12:00:00Z'`)
 	config := testfile.Temp(t, "nightly.yaml", fmt.Sprintf("out: %s\nsources:\n- folder: %s\n", t.TempDir(), filepath.Dir(invoice)))
 	for range 2 { // The second night replaces the results of the first.
-		n.run(1, "reconcile", "nightly", "--as-of=2015-03-31", "--full", "--config="+config)
+		n.Run(1, "reconcile", "nightly", "--as-of=2015-03-31", "--full", "--config="+config)
 	}
-	require.NotEmpty(t, n.query(`SELECT finding_id FROM findings WHERE kind = 'over_billed'`))
+	require.NotEmpty(t, n.Query(`SELECT finding_id FROM findings WHERE kind = 'over_billed'`))
 	require.Contains(t, n.doctor(), "ok    replication\n")
-}
-
-func drillUpgradesUnderPublication(t *testing.T, n *neighbourhood) {
-	for i, released := range releaseTrees(t) {
-		name := fmt.Sprint("release", i)
-		pgrig.Exec(t, n.cluster, `CREATE DATABASE `+name)
-		s := newStackOn(t, n.cluster.URL(name), released, n.sim.carriersFile)
-		testdb.Exec(t, s.db, publishAll)
-		s.switchTo(current)
-		testdb.Exec(t, s.db, `DELETE FROM invoice_credits`)
-	}
 }
 
 // drillMigrateDuringBackup upgrades the previous release, which keeps buying while the migration waits for pg_dump.
 func drillMigrateDuringBackup(t *testing.T, n *neighbourhood) {
-	n.install(t, previousTree(t))
+	n.install(t, stack.PreviousTree(t))
 	finishBackup := n.beginBackup()
-	migration := n.launcher(current).Start(t, "api", "migrate")
+	migration := n.Launcher(stack.Current).Start(t, "api", "migrate")
 	_, err := migration.AwaitLine(t.Context(), "application 'pg_dump', user "+pgrig.Owner+", transaction open for")
 	require.NoError(t, err)
 	for id := range 3 {
-		n.finish(simKind.order(1+id), http.StatusCreated)
+		n.Finish(stack.SimKind.Order(1+id), http.StatusCreated)
 	}
 	require.NotContains(t, rig.Log(t, migration), "up to date")
 
 	finishBackup()
 	require.NoError(t, migration.AwaitExit())
-	n.restart(current)
-	n.finish(simKind.order(4), http.StatusCreated)
+	n.Restart(stack.Current)
+	n.Finish(stack.SimKind.Order(4), http.StatusCreated)
 }
 
 // drillSnapshotAndInvalidIndex interrupts River's rebuild of an index during a backup, and follows doctor's advice.
 func drillSnapshotAndInvalidIndex(t *testing.T, n *neighbourhood) {
-	n.install(t, current)
+	n.install(t, stack.Current)
 	finishBackup := n.beginBackup()
-	testdb.Exec(t, n.db, `DO $$ BEGIN FOR i IN 1..6000 LOOP PERFORM pg_current_xact_id(); COMMIT; END LOOP; END $$`)
+	testdb.Exec(t, n.DB, `DO $$ BEGIN FOR i IN 1..6000 LOOP PERFORM pg_current_xact_id(); COMMIT; END LOOP; END $$`)
 	n.awaitMetric(`waybill_db_oldest_transaction_age ([6-9]\d{3}|\d{5,})`)
 
 	rebuilt := make(chan error, 1)
 	go func() {
-		_, err := n.db.Exec(t.Context(), `REINDEX INDEX CONCURRENTLY river_job_prioritized_fetching_index`)
+		_, err := n.DB.Exec(t.Context(), `REINDEX INDEX CONCURRENTLY river_job_prioritized_fetching_index`)
 		rebuilt <- err
 	}()
-	n.awaitTrue(`EXISTS (SELECT FROM pg_stat_progress_create_index WHERE phase = 'waiting for old snapshots')`)
-	n.finish(simKind.order(1), http.StatusCreated)
+	n.AwaitTrue(`EXISTS (SELECT FROM pg_stat_progress_create_index WHERE phase = 'waiting for old snapshots')`)
+	n.Finish(stack.SimKind.Order(1), http.StatusCreated)
 	report := n.doctor()
 	require.Regexp(t, `warn  snapshots: session \d+ \(application 'pg_dump'`, report)
 	require.Contains(t, report, "ok    indexes\n", "a running build is no fault")
 
-	testdb.Exec(t, n.db, `SELECT pg_cancel_backend(pid) FROM pg_stat_progress_create_index`)
+	testdb.Exec(t, n.DB, `SELECT pg_cancel_backend(pid) FROM pg_stat_progress_create_index`)
 	require.Error(t, <-rebuilt)
-	_, err := n.db.Exec(t.Context(), `CREATE UNIQUE INDEX CONCURRENTLY ballast_once ON ballast ((generate_series / 200000))`)
+	_, err := n.DB.Exec(t.Context(), `CREATE UNIQUE INDEX CONCURRENTLY ballast_once ON ballast ((generate_series / 200000))`)
 	require.Error(t, err)
 	finishBackup()
-	testdb.Exec(t, n.db, `DELETE FROM ballast`)
+	testdb.Exec(t, n.DB, `DELETE FROM ballast`)
 	n.awaitMetric(`waybill_db_invalid_indexes 2`)
 	remedies := regexp.MustCompile(`(DROP|REINDEX) INDEX CONCURRENTLY .*;`).FindAllString(n.doctor(), -1)
 	require.Equal(t, []string{
 		"REINDEX INDEX CONCURRENTLY ballast_once;", "DROP INDEX CONCURRENTLY river_job_prioritized_fetching_index_ccnew;",
 	}, remedies)
 	for _, remedy := range remedies {
-		testdb.Exec(t, n.db, remedy)
+		testdb.Exec(t, n.DB, remedy)
 	}
 	n.awaitMetric(`waybill_db_invalid_indexes 0`)
 	require.Contains(t, n.doctor(), "ok    snapshots\nok    indexes\n")
@@ -187,15 +174,15 @@ func drillAnotherProgramsRiver(t *testing.T, n *neighbourhood) {
 	}
 	before := state()
 
-	launcher := rig.Launcher{Bin: filepath.Join(current, "bin"), Env: []string{"DATABASE_URL=" + n.databaseURL}}
+	launcher := rig.Launcher{Bin: filepath.Join(stack.Current, "bin"), Env: []string{"DATABASE_URL=" + n.databaseURL}}
 	_, err = launcher.Run(t.Context(), "waybill", "migrate")
 	require.ErrorContains(t, err, `schema "public" has another program's River tables`)
 	require.ErrorContains(t, err, "CREATE SCHEMA waybill AUTHORIZATION waybill")
 	require.Equal(t, before, state())
 
 	testdb.Exec(t, other, `CREATE SCHEMA waybill AUTHORIZATION waybill`)
-	n.install(t, current)
-	n.finish(simKind.order(1), http.StatusCreated)
-	n.awaitTrue(`EXISTS (SELECT FROM waybill.river_leader)`)
+	n.install(t, stack.Current)
+	n.Finish(stack.SimKind.Order(1), http.StatusCreated)
+	n.AwaitTrue(`EXISTS (SELECT FROM waybill.river_leader)`)
 	require.Equal(t, before, state())
 }

@@ -1,6 +1,6 @@
-//go:build compat
+//go:build drills
 
-package compat
+package drills
 
 import (
 	"cmp"
@@ -19,6 +19,7 @@ import (
 	"waybill/test/pgrig"
 	"waybill/test/rig"
 	"waybill/test/seaweed"
+	"waybill/test/stack"
 	"waybill/test/testdb"
 	"waybill/test/testfile"
 )
@@ -28,10 +29,10 @@ const resumeWithin = 30 * time.Second
 
 // awaitPromptly requires that a condition holds within resumeWithin. It counts only the time in which this process runs,
 // because the carriers and the database's endpoint are part of it: while a busy machine stalls it, nothing can resume.
-func (s *stack) awaitPromptly(what string, holds func() bool) {
-	s.t.Helper()
+func awaitPromptly(s *stack.Stack, what string, holds func() bool) {
+	s.T.Helper()
 	const tick = 250 * time.Millisecond
-	ctx, expire := context.WithCancel(s.t.Context())
+	ctx, expire := context.WithCancel(s.T.Context())
 	defer expire()
 	go func() {
 		defer expire()
@@ -45,7 +46,7 @@ func (s *stack) awaitPromptly(what string, holds func() bool) {
 		}
 	}()
 	err := rig.Wait{Interval: 100 * time.Millisecond}.Until(ctx, what, func() (bool, error) { return holds(), nil })
-	require.NoError(s.t, cmp.Or(err, ctx.Err()), "not within %s: %s", resumeWithin, what)
+	require.NoError(s.T, cmp.Or(err, ctx.Err()), "not within %s: %s", resumeWithin, what)
 }
 
 // TestDrillsConnections rehearses what lies between Waybill and a managed Postgres: failovers, proxies, poolers and
@@ -87,39 +88,39 @@ func TestDrillsConnections(t *testing.T) {
 
 // hosted is an installation whose programs reach the database by a URL of their own. The test connects directly.
 type hosted struct {
-	*stack
+	*stack.Stack
 
-	sim *carrierSim
+	sim *stack.CarrierSim
 }
 
 func install(t *testing.T, cluster *pgcluster.Cluster, url string, env ...string) hosted {
 	t.Helper()
-	sim := startSimulator(t, simKind)
-	empty := hosted{&stack{t: t, tree: current, env: []string{"DATABASE_URL=" + url}}, sim}
-	empty.waybill(0, "init "+t.TempDir()+" --carrier=sim --base-url="+sim.url+
+	sim := stack.StartSimulator(t, stack.SimKind)
+	empty := hosted{&stack.Stack{T: t, Tree: stack.Current, Env: []string{"DATABASE_URL=" + url}}, sim}
+	empty.waybill(0, "init "+t.TempDir()+" --carrier=sim --base-url="+sim.URL+
 		" --sender-company=Acme --sender-street=Dock --sender-city=Reno --sender-state=NV --sender-postal-code=89501")
-	h := hosted{newStackOn(t, cluster.URL(pgrig.Owner), current, sim.carriersFile, append(env, "DATABASE_URL="+url, "WAYBILL_CONSOLE=true")...), sim}
-	h.shortenLease()
-	h.restart(current)
+	h := hosted{stack.New(t, cluster.URL(pgrig.Owner), stack.Current, sim.CarriersFile, append(env, "DATABASE_URL="+url, "WAYBILL_CONSOLE=true")...), sim}
+	h.ShortenLease()
+	h.Restart(stack.Current)
 	return h
 }
 
 // awaitReadiness waits until the API and the worker both give a status for /readyz.
 func (h hosted) awaitReadiness(status int) {
-	h.t.Helper()
-	for _, running := range h.running {
-		h.awaitPromptly(fmt.Sprint("/readyz gives ", status), func() bool { return h.get(running.AdminURL+"/readyz").status == status })
+	h.T.Helper()
+	for _, running := range h.Running {
+		awaitPromptly(h.Stack, fmt.Sprint("/readyz gives ", status), func() bool { return h.Get(running.AdminURL+"/readyz").Status == status })
 	}
 }
 
 // requireResumes repeats an order until it is bought, and checks that every order so far was charged once.
 func (h hosted) requireResumes(id int) {
-	h.t.Helper()
+	h.T.Helper()
 	began := time.Now()
-	h.awaitPromptly("purchases resume", func() bool { return h.post(simKind.order(id)).status == http.StatusCreated })
-	h.t.Logf("bought after %s", time.Since(began).Round(100*time.Millisecond))
+	awaitPromptly(h.Stack, "purchases resume", func() bool { return h.Post(stack.SimKind.Order(id)).Status == http.StatusCreated })
+	h.T.Logf("bought after %s", time.Since(began).Round(100*time.Millisecond))
 	h.awaitReadiness(http.StatusOK)
-	require.Len(h.t, h.sim.Entries(), id)
+	require.Len(h.T, h.sim.Entries(), id)
 }
 
 // demotion takes the writes away from the cluster that an endpoint leads to.
@@ -152,15 +153,15 @@ func drillFailover(t *testing.T, demote demotion, pooled bool) {
 	demote(t, old, name)
 	pgrig.Promote(t, standby)
 	h.awaitReadiness(http.StatusServiceUnavailable)
-	require.Equal(t, http.StatusServiceUnavailable, h.post(simKind.order(2)).status)
-	for _, running := range h.running {
-		require.Equal(t, http.StatusServiceUnavailable, h.get(running.AdminURL+"/readyz").status)
+	require.Equal(t, http.StatusServiceUnavailable, h.Post(stack.SimKind.Order(2)).Status)
+	for _, running := range h.Running {
+		require.Equal(t, http.StatusServiceUnavailable, h.Get(running.AdminURL+"/readyz").Status)
 	}
 
 	name.MoveTo(standby)
 	h.requireResumes(2)
-	h.db = testdb.Pool(t, standby.URL(pgrig.Owner))
-	require.Len(t, h.query(`SELECT '' FROM labels`), 2)
+	h.DB = testdb.Pool(t, standby.URL(pgrig.Owner))
+	require.Len(t, h.Query(`SELECT '' FROM labels`), 2)
 }
 
 func drillAbsentStandby(t *testing.T) {
@@ -184,9 +185,9 @@ func drillPasswordRotation(t *testing.T) {
 	pgrig.Exec(t, cluster, `ALTER ROLE `+pgrig.Owner+` PASSWORD '`+next+`'`,
 		`SELECT pg_terminate_backend(pid, 10000) FROM pg_stat_activity WHERE usename = '`+pgrig.Owner+`'`)
 	h.requireResumes(2)
-	h.awaitTrue(`EXISTS (SELECT FROM pg_stat_activity WHERE query = 'LISTEN waybill_ended')`)
+	h.AwaitTrue(`EXISTS (SELECT FROM pg_stat_activity WHERE query = 'LISTEN waybill_ended')`)
 	h.waybill(0, "migrate")
-	h.keepBooks(h.post(simKind.order(2)))
+	h.keepBooks(h.Post(stack.SimKind.Order(2)))
 	h.useFinanceRoutes()
 }
 
@@ -195,16 +196,16 @@ func drillReplica(t *testing.T) {
 	primary := pgrig.Primary(t)
 	url := pgrig.OwnedDatabase(t, primary)
 	h := install(t, primary, url)
-	h.keepBooks(h.finish(simKind.order(1), http.StatusCreated))
+	h.keepBooks(h.Finish(stack.SimKind.Order(1), http.StatusCreated))
 	h.createEndpoint()
-	h.stop()
-	h.archive(current, t.TempDir())
-	h.env = append(h.env, "DATABASE_URL="+pgrig.NewEndpoint(t, pgrig.Standby(t, primary)).URL(t, url))
+	h.Stop()
+	h.Archive(stack.Current, t.TempDir())
+	h.Env = append(h.Env, "DATABASE_URL="+pgrig.NewEndpoint(t, pgrig.Standby(t, primary)).URL(t, url))
 
-	for _, h.tree = range []string{previousTree(t), current} {
+	for _, h.Tree = range []string{stack.PreviousTree(t), stack.Current} {
 		h.printReports()
 		for _, command := range []string{"doctor", "api migrate", "api keys create --caller=shop --scopes=labels:read", "reconcile close 2015-04 --preview"} {
-			out, err := h.command(h.tree, "waybill", strings.Fields(command)...).CombinedOutput()
+			out, err := h.Command(h.Tree, "waybill", strings.Fields(command)...).CombinedOutput()
 			require.Error(t, err, command)
 			require.Contains(t, string(out), "read-only", command)
 		}
@@ -213,27 +214,27 @@ func drillReplica(t *testing.T) {
 
 // useEverything runs every program, and every command that opens the database.
 func (h hosted) useEverything(s3 *seaweed.Server) {
-	label := h.finish(simKind.order(1), http.StatusCreated)
+	label := h.Finish(stack.SimKind.Order(1), http.StatusCreated)
 	h.awaitReadiness(http.StatusOK)
 	h.keepBooks(label)
 	h.useFinanceRoutes()
 	h.administer()
 	h.moveDocuments(s3)
-	h.finish(simKind.order(2), http.StatusCreated)
+	h.Finish(stack.SimKind.Order(2), http.StatusCreated)
 	for line := range strings.Lines(h.waybill(1, "doctor")) {
 		if strings.HasPrefix(line, "FAIL") {
-			require.Regexp(h.t, "fsync|full_page_writes", line, "only the test cluster's own settings may fail")
+			require.Regexp(h.T, "fsync|full_page_writes", line, "only the test cluster's own settings may fail")
 		}
 	}
 	h.recover()
-	folder := h.t.TempDir()
-	h.archive(current, folder)
+	folder := h.T.TempDir()
+	h.Archive(stack.Current, folder)
 	h.waybill(0, "archive take-over --archive="+folder+audited)
 	h.waybill(0, "archive erase-messages --archive="+folder+audited)
 	h.printReports()
-	require.Len(h.t, h.sim.Entries(), 2)
-	require.Empty(h.t, slices.Concat(
-		h.query(`SELECT relname::text FROM pg_class WHERE relpersistence = 't'`),
-		h.query(`SELECT objid::text FROM pg_locks JOIN pg_stat_activity USING (pid) WHERE locktype = 'advisory' AND state = 'idle'`),
+	require.Len(h.T, h.sim.Entries(), 2)
+	require.Empty(h.T, slices.Concat(
+		h.Query(`SELECT relname::text FROM pg_class WHERE relpersistence = 't'`),
+		h.Query(`SELECT objid::text FROM pg_locks JOIN pg_stat_activity USING (pid) WHERE locktype = 'advisory' AND state = 'idle'`),
 	), "temporary tables and locks that stayed behind")
 }

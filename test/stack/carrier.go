@@ -1,6 +1,4 @@
-//go:build compat
-
-package compat
+package stack
 
 import (
 	"bytes"
@@ -21,17 +19,18 @@ import (
 	"waybill/test/testfile"
 )
 
-// kind is a carrier kind of the release, with its entry in the release's configuration format.
-type kind struct {
-	name, path, service string
-	class               simulator.Mode
-	entry               string
+// Kind is a carrier kind of the release, with its entry in the release's configuration format.
+type Kind struct {
+	Name, Path, Service string
+	Class               simulator.Mode
+	Entry               string
 }
 
+// The accounts at the simulator. Kinds leaves out USPS, whose tests are slow, and UPS, which release 0.1 lacks.
 var (
-	simKind = kind{"sim", "", "ground", simulator.Keyed, `account: SIM-1`}
-	kinds   = []kind{
-		simKind,
+	SimKind = Kind{"sim", "", "ground", simulator.Keyed, `account: SIM-1`}
+	Kinds   = []Kind{
+		SimKind,
 		{"easyship", "/easyship/2023-01", "ground", simulator.Keyed, `key_window: 24h, key_margin: 1h, lookup_processing: 1s, account: CUS1, ` +
 			`options: {services: {ground: c3e97b11-2842-44f1-84d1-afaa6b3f0a7c}, contents: {description: Goods, category: fashion, value: "20.00"}}`},
 		{"easypost", "/easypost/v2", "GroundAdvantage", simulator.Lookup, `lookup_processing: 1s, account: EP-1, ` +
@@ -40,49 +39,51 @@ var (
 			`options: {carrier_id: se-123456}`},
 		{"fedex", "/fedex", "FEDEX_GROUND", simulator.Blind, `account: "740561073", options: {client_id: us, pickup_type: USE_SCHEDULED_PICKUP}`},
 	}
-	uspsKind = kind{"usps", "/usps", "USPS_GROUND_ADVANTAGE", simulator.Keyed, `key_window: 24h, key_margin: 1h, account: "1000405525", ` +
+	USPSKind = Kind{"usps", "/usps", "USPS_GROUND_ADVANTAGE", simulator.Keyed, `key_window: 24h, key_margin: 1h, account: "1000405525", ` +
 		`options: {client_id: us, honours_key: true, crid: "12345678", mid: "123456789", manifest_mid: "987654321"}`}
-	upsKind = kind{"ups", "/ups", "03", simulator.Blind, `account: A12345, options: {client_id: us}`}
+	UPSKind = Kind{"ups", "/ups", "03", simulator.Blind, `account: A12345, options: {client_id: us}`}
 )
 
-// order uses a weight, dimensions and text that a change in rounding or normalisation would alter.
-func (k kind) order(id int) order {
-	return order{fmt.Sprintf("label:%d:1:v1", id), fmt.Sprintf(`{"order_id": %d, "parcel_no": 1, "service": %q,
+// Order uses a weight, dimensions and text that a change in rounding or normalisation would alter.
+func (k Kind) Order(id int) Order {
+	return Order{fmt.Sprintf("label:%d:1:v1", id), fmt.Sprintf(`{"order_id": %d, "parcel_no": 1, "service": %q,
 		"weight_g": 454, "dimensions_mm": {"length": 305, "width": 203, "height": 102},
 		"ship_to": {"name": "José  Muñoz", "street1": "12 Elm Street", "city": "Portland", "state": "OR",
-			"postal_code": "972051234", "country": "US", "phone": "(503) 555-0142", "email": "jose@example.org"}}`, id, k.service)}
+			"postal_code": "972051234", "country": "US", "phone": "(503) 555-0142", "email": "jose@example.org"}}`, id, k.Service)}
 }
 
-// call is a POST that reached the carrier.
-type call struct{ path, key, body string }
+// Call is a POST that reached the carrier.
+type Call struct{ Path, key, Body string }
 
-// carrierSim is a simulated carrier that records its calls.
-type carrierSim struct {
+// CarrierSim is a simulated carrier that records its calls.
+type CarrierSim struct {
 	*simulator.Server
 
-	t                 *testing.T
-	url, carriersFile string
+	T                 *testing.T
+	URL, CarriersFile string
 	hanging           chan struct{}
 
-	// hold keeps POST requests in flight for as long as a test has locked it.
-	hold sync.RWMutex
+	// Hold keeps POST requests in flight for as long as a test has locked it.
+	Hold sync.RWMutex
 
 	// refuseAddress makes ShipEngine refuse the next purchase with invalidAddress.
 	refuseAddress atomic.Bool
 
-	// refuseVoids makes an account of the kind sim refuse every void.
-	refuseVoids atomic.Bool
+	// RefuseVoids makes an account of the kind sim refuse every void.
+	RefuseVoids atomic.Bool
 
 	mu    sync.Mutex
-	calls []call
+	calls []Call
 }
 
-func startSimulator(t *testing.T, k kind) *carrierSim {
+// StartSimulator starts a carrier, and writes a configuration with one account of the given kind there.
+func StartSimulator(t *testing.T, k Kind) *CarrierSim {
 	t.Helper()
-	sim := &carrierSim{t: t, hanging: make(chan struct{}, 2)}
+	sim := &CarrierSim{T: t, hanging: make(chan struct{}, 2)}
 	var err error
 	sim.Server, err = simulator.Open(simulator.Config{
-		LedgerPath: filepath.Join(t.TempDir(), "ledger.jsonl"), Faults: simulator.Faults{Mode: k.class}, Now: time.Now,
+		LedgerPath: filepath.Join(t.TempDir(), "ledger.jsonl"), Faults: simulator.Faults{Mode: k.Class},
+		Now:     time.Now, //nolint:forbidigo // Real processes run on the real clock.
 		Carrier: "sim", Account: "SIM-1", OnHang: func() { sim.hanging <- struct{}{} },
 	})
 	require.NoError(t, err)
@@ -91,10 +92,10 @@ func startSimulator(t *testing.T, k kind) *carrierSim {
 			body, _ := io.ReadAll(r.Body)
 			r.Body = io.NopCloser(bytes.NewReader(body))
 			sim.mu.Lock()
-			sim.calls = append(sim.calls, call{r.URL.Path, r.Header.Get("Idempotency-Key") + r.Header.Get("X-Idempotency-Key"), string(body)})
+			sim.calls = append(sim.calls, Call{r.URL.Path, r.Header.Get("Idempotency-Key") + r.Header.Get("X-Idempotency-Key"), string(body)})
 			sim.mu.Unlock()
-			sim.hold.RLock()
-			sim.hold.RUnlock() //nolint:staticcheck // SA2001: the request only waits for the lock.
+			sim.Hold.RLock()
+			sim.Hold.RUnlock() //nolint:staticcheck // SA2001: the request only waits for the lock.
 			if strings.HasPrefix(r.URL.Path, "/shipengine/v1/labels") && sim.refuseAddress.Swap(false) {
 				w.Header().Set("Content-Type", "application/json")
 				w.WriteHeader(http.StatusBadRequest)
@@ -102,7 +103,7 @@ func startSimulator(t *testing.T, k kind) *carrierSim {
 				return
 			}
 		}
-		if strings.HasSuffix(r.URL.Path, "/void") && sim.refuseVoids.Load() {
+		if strings.HasSuffix(r.URL.Path, "/void") && sim.RefuseVoids.Load() {
 			w.Header().Set("Content-Type", "application/json")
 			fmt.Fprint(w, `{"status": "refused", "code": "too_late"}`)
 			return
@@ -114,16 +115,17 @@ func startSimulator(t *testing.T, k kind) *carrierSim {
 		server.Close()
 		require.NoError(t, sim.Close())
 	})
-	sim.url = server.URL
-	sim.carriersFile = testfile.Temp(t, "carriers.yaml", fmt.Sprintf(`default_carrier: %[1]s
+	sim.URL = server.URL
+	sim.CarriersFile = testfile.Temp(t, "carriers.yaml", fmt.Sprintf(`default_carrier: %[1]s
 default_ship_from: {name: Dispatch, company: Depot, street1: 1 Dock Road, city: Reno, state: NV, postal_code: "89501", country: US, phone: "7755550100", email: depot@example.org}
 carriers:
   - {name: %[1]s, kind: %[1]s, class: %s, base_url: %q, currency: USD, secret_env: CARRIER_SECRET, %s}
-`, k.name, k.class, server.URL+k.path, k.entry))
+`, k.Name, k.Class, server.URL+k.Path, k.Entry))
 	return sim
 }
 
-func (s *carrierSim) failNext(t *testing.T, fault simulator.Fault) {
+// FailNext injects a fault into the next purchase.
+func (s *CarrierSim) FailNext(t *testing.T, fault simulator.Fault) {
 	t.Helper()
 	require.NoError(t, s.SetFaults(simulator.Faults{Rules: []simulator.Rule{{Fault: fault, Count: 1}}}))
 }
@@ -131,19 +133,19 @@ func (s *carrierSim) failNext(t *testing.T, fault simulator.Fault) {
 const invalidAddress = `{"request_id": "aa3d8e8e-462b-4476-9618-72db7f7b7009", "errors": [
 	{"error_source": "carrier", "error_type": "business_rules", "error_code": "invalid_address", "message": "No delivery to this address."}]}`
 
-// refuseNext refuses the next purchase in a form that every release recognises. The simulator's own ShipEngine refusal
+// RefuseNext refuses the next purchase in a form that every release recognises. The simulator's own ShipEngine refusal
 // has no specific code, so releases up to e7ae5a9f treat its outcome as unknown.
-func (s *carrierSim) refuseNext(k kind) {
-	s.t.Helper()
-	if k.name == "shipengine" {
+func (s *CarrierSim) RefuseNext(k Kind) {
+	s.T.Helper()
+	if k.Name == "shipengine" {
 		s.refuseAddress.Store(true)
 		return
 	}
-	s.failNext(s.t, simulator.Refuse)
+	s.FailNext(s.T, simulator.Refuse)
 }
 
-// takeCalls returns the calls recorded since it was last called.
-func (s *carrierSim) takeCalls() []call {
+// TakeCalls returns the calls recorded since it was last called.
+func (s *CarrierSim) TakeCalls() []Call {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	calls := s.calls
@@ -151,8 +153,8 @@ func (s *carrierSim) takeCalls() []call {
 	return calls
 }
 
-// charged returns the reference of every charge.
-func (s *carrierSim) charged() []string {
+// Charged returns the reference of every charge.
+func (s *CarrierSim) Charged() []string {
 	var references []string
 	for _, entry := range s.Entries() {
 		if entry.Kind == "charge" {

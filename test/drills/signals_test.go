@@ -1,6 +1,6 @@
-//go:build compat
+//go:build drills
 
-package compat
+package drills
 
 import (
 	"cmp"
@@ -20,6 +20,7 @@ import (
 	"waybill/simulator"
 	"waybill/test/rig"
 	"waybill/test/seaweed"
+	"waybill/test/stack"
 )
 
 const (
@@ -57,7 +58,7 @@ type incident struct {
 	// lasts is pageWithin by default. It is shorter if the signals are due earlier.
 	lasts time.Duration
 
-	account                        kind
+	account                        stack.Kind
 	previous, useStore, countLines bool
 }
 
@@ -72,7 +73,7 @@ const (
 )
 
 func incidents() []incident {
-	lookup := kind{"sim", "", "ground", simulator.Lookup, `account: SIM-1, lookup_processing: 1m`}
+	lookup := stack.Kind{Name: "sim", Service: "ground", Class: simulator.Lookup, Entry: `account: SIM-1, lookup_processing: 1m`}
 	const short = 3 * time.Minute
 	return []incident{
 		{
@@ -104,7 +105,7 @@ func incidents() []incident {
 			page: "LabelsWaiting", cause: `locked|` + timedOut, recovery: `orders can be updated again","task":"complete"`, doctor: `locks: .*'psql'`,
 		},
 		{
-			name: "TransactionLocksAccount", begin: forget(`SELECT FROM dispatch_accounts FOR UPDATE`), account: upsKind, orders: steady,
+			name: "TransactionLocksAccount", begin: forget(`SELECT FROM dispatch_accounts FOR UPDATE`), account: stack.UPSKind, orders: steady,
 			page: "LabelsWaiting", doctor: `locks: .*'psql'`,
 		},
 		{
@@ -116,7 +117,7 @@ func incidents() []incident {
 			page: "LabelsWaiting", cause: `connection refused`, recovery: accountRecovered,
 		},
 		{
-			name: "CarrierUntrusted", begin: (*watched).replaceCertificate, account: upsKind, orders: 1,
+			name: "CarrierUntrusted", begin: (*watched).replaceCertificate, account: stack.UPSKind, orders: 1,
 			page: "LabelsWaiting", cause: `x509: `, recovery: accountRecovered,
 		},
 		{
@@ -153,7 +154,7 @@ func TestDrillsSignals(t *testing.T) {
 		running.Go(func() {
 			defer func() { <-slots }()
 			t.Run(c.name, func(t *testing.T) {
-				c.account = cmp.Or(c.account, simKind)
+				c.account = cmp.Or(c.account, stack.SimKind)
 				w := func() *watched {
 					installing.Lock()
 					defer installing.Unlock()
@@ -171,11 +172,11 @@ func longestFirst(a, b incident) int {
 }
 
 func (c incident) play(t *testing.T, w *watched) {
-	api, worker := w.running[0], w.running[1]
+	api, worker := w.Running[0], w.Running[1]
 	metrics := &recording{began: time.Now(), series: map[string]map[int]float64{}}
-	w.finish(c.account.order(1), http.StatusCreated)
-	metrics.scrape(t.Context(), w.running)
-	w.finish(c.account.order(2), http.StatusCreated) // A sale just before the fault delays the page most.
+	w.Finish(c.account.Order(1), http.StatusCreated)
+	metrics.scrape(t.Context(), w.Running)
+	w.Finish(c.account.Order(2), http.StatusCreated) // A sale just before the fault delays the page most.
 	apiLog, workerLog := logFrom(t, api), logFrom(t, worker)
 	repair := c.begin(w)
 
@@ -185,11 +186,11 @@ func (c incident) play(t *testing.T, w *watched) {
 	for elapsed := scrapeEvery; elapsed <= cmp.Or(*faultLasts, c.lasts, pageWithin); elapsed += scrapeEvery {
 		if orders-2 < c.orders {
 			orders++
-			url, o := w.url+"/v1/labels", c.account.order(orders)
-			ordering.Go(func() { _ = expectSuccess(t.Context(), http.MethodPost, url, w.key, o) }) // It is repeated after the repair.
+			url, o := w.URL+"/v1/labels", c.account.Order(orders)
+			ordering.Go(func() { _ = expectSuccess(t.Context(), http.MethodPost, url, w.Key, o) }) // It is repeated after the repair.
 		}
 		<-ticks
-		metrics.scrape(t.Context(), w.running)
+		metrics.scrape(t.Context(), w.Running)
 		lines = append(lines, len(workerLog()))
 		if step := w.later[elapsed]; step != nil {
 			step()
@@ -216,7 +217,7 @@ func (c incident) play(t *testing.T, w *watched) {
 		require.NotContains(t, metricsPage(t.Context(), api)+metricsPage(t.Context(), worker), "waybill_oldest_pending_seconds")
 	}
 	if c.doctor != "" {
-		report, _ := w.launcher(current).Run(t.Context(), "waybill", "doctor")
+		report, _ := w.Launcher(stack.Current).Run(t.Context(), "waybill", "doctor")
 		require.Regexp(t, c.doctor, report)
 	}
 
@@ -226,10 +227,10 @@ func (c incident) play(t *testing.T, w *watched) {
 	}
 	ordering.Wait()
 	for id := 1; id <= orders; id++ {
-		w.await("every order is bought", func() bool { return w.post(c.account.order(id)).status == http.StatusCreated })
+		w.Await("every order is bought", func() bool { return w.Post(c.account.Order(id)).Status == http.StatusCreated })
 	}
-	require.Len(t, w.sim.charged(), orders)
-	w.await("the log reports the recovery", func() bool { return strings.Contains(strings.Join(afterRepair(), ""), c.recovery) })
+	require.Len(t, w.sim.Charged(), orders)
+	w.Await("the log reports the recovery", func() bool { return strings.Contains(strings.Join(afterRepair(), ""), c.recovery) })
 }
 
 // logFrom returns a function that lists the lines that a program logs from now on.

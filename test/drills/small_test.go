@@ -1,6 +1,6 @@
-//go:build compat
+//go:build drills
 
-package compat
+package drills
 
 import (
 	"context"
@@ -18,6 +18,7 @@ import (
 
 	"waybill/internal/pgcluster"
 	"waybill/test/pgrig"
+	"waybill/test/stack"
 	"waybill/test/testfile"
 )
 
@@ -35,12 +36,12 @@ func TestDrillsSmallServer(t *testing.T) {
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, cluster.Close()) })
 	h := install(t, cluster, pgrig.OwnedDatabase(t, cluster), "WAYBILL_ACCEPT_WAIT=30s")
-	label := h.finish(simKind.order(1), http.StatusCreated)
+	label := h.Finish(stack.SimKind.Order(1), http.StatusCreated)
 	h.keepBooks(label)
 	finance := h.waybill(0, "keys create --caller=reports --scopes=finance:read")
 	nightly := testfile.Temp(t, "nightly.yaml",
-		fmt.Sprintf("out: %s\nsources:\n- folder: %s\n", t.TempDir(), filepath.Dir(invoiceFor(t, "2015-03-09", label))))
-	h.db.Reset() // The test's own connections would count against the limit.
+		fmt.Sprintf("out: %s\nsources:\n- folder: %s\n", t.TempDir(), filepath.Dir(stack.InvoiceFor(t, "2015-03-09", label))))
+	h.DB.Reset() // The test's own connections would count against the limit.
 
 	var done atomic.Bool
 	var load errgroup.Group
@@ -59,20 +60,20 @@ func TestDrillsSmallServer(t *testing.T) {
 	var orders atomic.Int64
 	orders.Store(1)
 	repeat(16, func() error {
-		return expectSuccess(t.Context(), http.MethodPost, h.url+"/v1/labels", h.key, simKind.order(int(orders.Add(1))))
+		return expectSuccess(t.Context(), http.MethodPost, h.URL+"/v1/labels", h.Key, stack.SimKind.Order(int(orders.Add(1))))
 	})
 	repeat(4, func() error {
-		return expectSuccess(t.Context(), http.MethodGet, h.url+"/v1/labels/"+label.field("label_id"), h.key, order{})
+		return expectSuccess(t.Context(), http.MethodGet, h.URL+"/v1/labels/"+label.Field("label_id"), h.Key, stack.Order{})
 	})
 	repeat(4, func() error {
-		return expectSuccess(t.Context(), http.MethodGet, h.url+"/v1/invoices", finance, order{})
+		return expectSuccess(t.Context(), http.MethodGet, h.URL+"/v1/invoices", finance, stack.Order{})
 	})
-	for _, running := range h.running {
-		require.Equal(t, http.StatusOK, h.get(running.AdminURL+"/metrics").status)
+	for _, running := range h.Running {
+		require.Equal(t, http.StatusOK, h.Get(running.AdminURL+"/metrics").Status)
 	}
 	h.awaitReadiness(http.StatusOK)
 	repeat(1, func() error {
-		run := h.command(current, "waybill", "reconcile", "nightly", "--as-of=2015-03-31", "--config="+nightly)
+		run := h.Command(stack.Current, "waybill", "reconcile", "nightly", "--as-of=2015-03-31", "--config="+nightly)
 		if out, err := run.CombinedOutput(); err != nil {
 			return fmt.Errorf("the nightly run failed: %w: %s", err, out)
 		}
@@ -84,17 +85,17 @@ func TestDrillsSmallServer(t *testing.T) {
 	require.NoError(t, stop())
 
 	require.NotRegexp(t, "remaining connection slots|too many clients", testfile.Read(t, log.Name()))
-	h.awaitTrue(`NOT EXISTS (SELECT FROM label_intents WHERE finished_at IS NULL)`)
+	h.AwaitTrue(`NOT EXISTS (SELECT FROM label_intents WHERE finished_at IS NULL)`)
 	require.Len(t, h.sim.Entries(), int(orders.Load()))
 }
 
-// expectSuccess sends a request that must succeed. Unlike [stack.send], it may be used outside the test's goroutine.
-func expectSuccess(ctx context.Context, method, url, key string, o order) error {
-	r, err := http.NewRequestWithContext(ctx, method, url, strings.NewReader(o.body))
+// expectSuccess sends a request that must succeed. Unlike [stack.Stack.Send], it may be used outside the test's goroutine.
+func expectSuccess(ctx context.Context, method, url, key string, o stack.Order) error {
+	r, err := http.NewRequestWithContext(ctx, method, url, strings.NewReader(o.Body))
 	if err != nil {
 		return err
 	}
-	r.Header = http.Header{"Authorization": {"Bearer " + key}, "Content-Type": {"application/json"}, "Idempotency-Key": {o.key}}
+	r.Header = http.Header{"Authorization": {"Bearer " + key}, "Content-Type": {"application/json"}, "Idempotency-Key": {o.Key}}
 	got, err := http.DefaultClient.Do(r)
 	if err != nil {
 		return err

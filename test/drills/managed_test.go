@@ -1,6 +1,6 @@
-//go:build compat
+//go:build drills
 
-package compat
+package drills
 
 import (
 	"fmt"
@@ -18,6 +18,7 @@ import (
 	"waybill/simulator"
 	"waybill/test/pgrig"
 	"waybill/test/seaweed"
+	"waybill/test/stack"
 	"waybill/test/testdb"
 	"waybill/test/testfile"
 )
@@ -46,9 +47,9 @@ type managedConfig struct {
 
 func newManaged(t *testing.T, config managedConfig) *managed {
 	t.Helper()
-	account := kind{"sim", "", "ground", simulator.Lookup, ""}
+	account := stack.Kind{Name: "sim", Service: "ground", Class: simulator.Lookup}
 	m := &managed{config: config, site: &site{
-		cluster: pgrig.Archiving(t), a: startSimulator(t, account), b: startSimulator(t, account),
+		cluster: pgrig.Archiving(t), a: stack.StartSimulator(t, account), b: stack.StartSimulator(t, account),
 		s3: config.store, prefix: strings.ReplaceAll(t.Name(), "/", "-"),
 	}}
 	pgrig.Exec(t, m.cluster, `CREATE ROLE owner LOGIN`, `CREATE DATABASE waybill OWNER owner`)
@@ -64,9 +65,9 @@ func newManaged(t *testing.T, config managedConfig) *managed {
 		env = append(env, "WAYBILL_DOCUMENT_STORE="+m.store(m.prefix), "AWS_ACCESS_KEY_ID="+seaweed.AccessKey, "AWS_SECRET_ACCESS_KEY="+seaweed.SecretKey)
 	}
 	m.name = pgrig.NewEndpoint(t, m.cluster)
-	m.stack = newStackOn(t, ownerURL(m.name.Address()), current, m.carriers("a", ""), env...)
-	m.shortenLease()
-	m.restart(current)
+	m.Stack = stack.New(t, ownerURL(m.name.Address()), stack.Current, m.carriers("a", ""), env...)
+	m.ShortenLease()
+	m.Restart(stack.Current)
 	m.resumes()
 	if config.store != nil {
 		m.awaitUploads()
@@ -92,21 +93,21 @@ func asSuperuser(t *testing.T, c *pgcluster.Cluster, statements ...string) {
 
 // leadTo makes the name lead to another server.
 func (m *managed) leadTo(c *pgcluster.Cluster) {
-	m.t.Helper()
+	m.T.Helper()
 	m.name.Disconnect()
 	m.name.MoveTo(c)
 	m.cluster = c
-	m.db.Reset()
+	m.DB.Reset()
 }
 
 // standby starts a standby, and waits until the primary streams to it.
 func (m *managed) standby(synchronous bool) *pgcluster.Cluster {
-	m.t.Helper()
-	standby := pgrig.Standby(m.t, m.cluster)
-	m.awaitTrue(`EXISTS (SELECT FROM pg_stat_replication WHERE application_name = '` + pgrig.StandbyName + `')`)
+	m.T.Helper()
+	standby := pgrig.Standby(m.T, m.cluster)
+	m.AwaitTrue(`EXISTS (SELECT FROM pg_stat_replication WHERE application_name = '` + pgrig.StandbyName + `')`)
 	if synchronous {
-		pgrig.Set(m.t, m.cluster, "synchronous_standby_names", pgrig.StandbyName)
-		m.awaitTrue(`(SELECT synchronous FROM database_lineage)`)
+		pgrig.Set(m.T, m.cluster, "synchronous_standby_names", pgrig.StandbyName)
+		m.AwaitTrue(`(SELECT synchronous FROM database_lineage)`)
 	}
 	m.resumes()
 	return standby
@@ -114,9 +115,9 @@ func (m *managed) standby(synchronous bool) *pgcluster.Cluster {
 
 // promote stops the primary, and replaces it with its standby.
 func (m *managed) promote(standby *pgcluster.Cluster, mode pgcluster.StopMode) {
-	m.t.Helper()
+	m.T.Helper()
 	m.cluster.Stop(mode)
-	pgrig.Promote(m.t, standby)
+	pgrig.Promote(m.T, standby)
 	m.leadTo(standby)
 }
 
@@ -128,25 +129,25 @@ func age(t *testing.T, c *pgcluster.Cluster, interval string) {
 		`UPDATE document_stores SET checked_at = checked_at`+ago)
 }
 
-func (m *managed) next() order {
+func (m *managed) next() stack.Order {
 	m.lastOrder++
-	return simKind.order(m.lastOrder)
+	return stack.SimKind.Order(m.lastOrder)
 }
 
 // resumes requires that a new order gets its label within 30 seconds, and that every label was bought once.
 func (m *managed) resumes() {
-	m.t.Helper()
+	m.T.Helper()
 	o, began := m.next(), time.Now()
-	m.awaitPromptly("purchases resume", func() bool { return m.post(o).status == http.StatusCreated })
-	m.t.Logf("order %d had its label after %s", m.lastOrder, time.Since(began).Round(100*time.Millisecond))
-	m.awaitTrue(`NOT EXISTS (SELECT FROM label_intents WHERE finished_at IS NULL)`)
+	awaitPromptly(m.Stack, "purchases resume", func() bool { return m.Post(o).Status == http.StatusCreated })
+	m.T.Logf("order %d had its label after %s", m.lastOrder, time.Since(began).Round(100*time.Millisecond))
+	m.AwaitTrue(`NOT EXISTS (SELECT FROM label_intents WHERE finished_at IS NULL)`)
 	m.requireOnce()
 }
 
 // underLoad runs an event while orders arrive, and then repeats each order until it has its label.
 func (m *managed) underLoad(event func()) {
-	m.t.Helper()
-	orders := make([]order, 100)
+	m.T.Helper()
+	orders := make([]stack.Order, 100)
 	for i := range orders {
 		orders[i] = m.next()
 	}
@@ -154,7 +155,7 @@ func (m *managed) underLoad(event func()) {
 	started := make(chan struct{})
 	sending.Go(func() {
 		for i, o := range orders {
-			if m.post(o); i == 10 {
+			if m.Post(o); i == 10 {
 				close(started)
 			}
 		}
@@ -163,47 +164,47 @@ func (m *managed) underLoad(event func()) {
 	event()
 	sending.Wait()
 	for _, o := range orders {
-		m.await(o.key+" is bought", func() bool { return m.post(o).status == http.StatusCreated })
+		m.Await(o.Key+" is bought", func() bool { return m.Post(o).Status == http.StatusCreated })
 	}
 }
 
 // holds requires that a lost order is not bought again, that the status suggests the given command, and that a
 // recovery then finds the label.
-func (m *managed) holds(lost order, command string) {
-	m.t.Helper()
+func (m *managed) holds(lost stack.Order, command string) {
+	m.T.Helper()
 	ledger := m.ledger()
-	m.await("the API accepts the order", func() bool { return m.post(lost).status < http.StatusInternalServerError })
-	m.awaitWaiting(lost, "lost_commits")
+	m.Await("the API accepts the order", func() bool { return m.Post(lost).Status < http.StatusInternalServerError })
+	m.AwaitWaiting(lost, "lost_commits")
 	beats := 5
 	if m.config.store != nil {
 		beats = 22 // A marker that confirms the database does so within 20 seconds.
 	}
-	m.awaitTrue(fmt.Sprint(`EXISTS (SELECT FROM worker_heartbeats WHERE seen_at > pg_postmaster_start_time() AND beats >= `, beats, `)`))
-	require.Equal(m.t, ledger, m.ledger())
-	require.Contains(m.t, m.run(0, "api", "recovery", "status"), "\n    waybill recovery "+command)
-	require.Contains(m.t, m.doctor(), "FAIL  lineage: purchases are stopped")
+	m.AwaitTrue(fmt.Sprint(`EXISTS (SELECT FROM worker_heartbeats WHERE seen_at > pg_postmaster_start_time() AND beats >= `, beats, `)`))
+	require.Equal(m.T, ledger, m.ledger())
+	require.Contains(m.T, m.Run(0, "api", "recovery", "status"), "\n    waybill recovery "+command)
+	require.Contains(m.T, m.doctor(), "FAIL  lineage: purchases are stopped")
 
 	m.operate(0, "api", "recovery", "begin", "--lost-since", time.Now().Add(-time.Hour).Format(time.RFC3339))
-	require.Equal(m.t, m.config.store != nil, strings.Contains(m.run(0, "api", "recovery", "status"), "waybill documents take-over"))
-	m.finish(lost, http.StatusCreated)
-	require.Equal(m.t, ledger, m.ledger())
+	require.Equal(m.T, m.config.store != nil, strings.Contains(m.Run(0, "api", "recovery", "status"), "waybill documents take-over"))
+	m.Finish(lost, http.StatusCreated)
+	require.Equal(m.T, ledger, m.ledger())
 }
 
 // lose buys a label that the caller then makes the database forget.
-func (m *managed) lose() order {
-	m.t.Helper()
+func (m *managed) lose() stack.Order {
+	m.T.Helper()
 	m.resumes()
-	return simKind.order(m.lastOrder)
+	return stack.SimKind.Order(m.lastOrder)
 }
 
 // doctor returns the report. Its exit status is ignored, because test clusters run without fsync.
 func (m *managed) doctor() string {
-	out, _ := m.command(current, "waybill", "doctor", "--timeout=2m").Output()
+	out, _ := m.Command(stack.Current, "waybill", "doctor", "--timeout=2m").Output()
 	return string(out)
 }
 
 // refusals counts the statements that the server has refused for lack of a privilege.
 func (m *managed) refusals() int {
-	log := testfile.Read(m.t, filepath.Join(m.cluster.Dir(), "log"))
+	log := testfile.Read(m.T, filepath.Join(m.cluster.Dir(), "log"))
 	return strings.Count(log, "ERROR:  permission denied")
 }

@@ -1,0 +1,154 @@
+//go:build drills
+
+package drills
+
+import (
+	"net/http"
+	"strconv"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"waybill/simulator"
+	"waybill/test/pgrig"
+	"waybill/test/stack"
+)
+
+// ordersWithOptions returns orders with options, each with a text that must reach the
+// carrier, or "".
+func ordersWithOptions() map[stack.Order]string {
+	return map[stack.Order]string{
+		stack.ExportOrder(20): "Cotton jumper",
+		stack.SimKind.Order(21).With("signature", `"adult"`).With("insured_value", `{"amount_cents": 90000, "currency": "USD"}`):       `"adult"`,
+		stack.SimKind.Order(22).With("billing", `{"payer": "third_party", "account": "A77", "postal_code": "97205", "country": "US"}`): "A77",
+		stack.SimKind.Order(23).With("buy_by", strconv.Quote(time.Now().Add(time.Hour).Format(time.RFC3339))):                          "",
+	}
+}
+
+func requireAsOrdered(s *site, orders map[stack.Order]string) {
+	s.T.Helper()
+	var sent string
+	for o, text := range orders {
+		s.buy(o)
+		for _, c := range s.a.TakeCalls() {
+			sent += c.Body
+		}
+		require.Contains(s.T, sent, text)
+	}
+	s.requireDocuments()
+	s.requireOnce()
+}
+
+// drillAPIFirst runs this build's API with the previous release's worker, and then with both workers.
+func drillAPIFirst(t *testing.T, s *site) {
+	api := s.Running[0]
+	s.buy(stack.SimKind.Order(1))
+	s.SwitchTo(stack.Current)
+	api.Kill()
+	s.Start("api", "serve")
+	requireAsOrdered(s, ordersWithOptions())
+
+	// An order that is cancelled during its call ends without a live label.
+	cancelled := stack.SimKind.Order(3)
+	require.NoError(t, s.a.SetFaults(simulator.Faults{LatencyMS: 2000}))
+	intent := s.Post(cancelled).Field("intent_id")
+	s.AwaitTrue(`EXISTS (SELECT FROM label_intents WHERE order_id = 3 AND calls > 0)`)
+	s.Send(http.MethodDelete, s.URL+"/v1/intents/"+intent, stack.Order{})
+	require.NoError(t, s.a.SetFaults(simulator.Faults{}))
+	s.AwaitTrue(`EXISTS (SELECT FROM labels WHERE order_id = 3 AND void_state = 'voided')`)
+
+	// Nothing is bought at a paused account, or after its deadline.
+	paused := stack.SimKind.Order(4).With("carrier", `"b"`)
+	expiring := stack.SimKind.Order(5).With("carrier", `"b"`).With("buy_by", strconv.Quote(time.Now().Add(5*time.Second).Format(time.RFC3339)))
+	s.operate(0, "api", "accounts", "pause", "b")
+	s.AwaitTrue(`(SELECT paused_at FROM carrier_accounts WHERE carrier = 'b') < now() - interval '1 second'`) // Workers cache it.
+	s.Post(paused)
+	s.Post(expiring)
+	s.AwaitTrue(`(SELECT buy_by FROM label_intents WHERE order_id = 5) < now()`)
+	s.AwaitWaiting(paused, "paused")
+	require.Empty(t, s.b.Entries())
+	s.operate(0, "api", "accounts", "resume", "b")
+	s.buy(paused)
+
+	s.Start("worker") // beside the old one
+	require.Equal(t, "expired", s.Finish(expiring, http.StatusUnprocessableEntity).Field("reason"))
+	for id := range 6 {
+		s.buy(stack.SimKind.Order(6 + id))
+	}
+	s.requireDocuments()
+	s.requireOnce()
+}
+
+// drillWorkersFirst runs the release's API with this build's worker.
+func drillWorkersFirst(t *testing.T, s *site) {
+	worker := s.Running[1]
+	s.buy(stack.SimKind.Order(1))
+	s.SwitchTo(stack.Current)
+	s.Start("worker")
+	s.buy(stack.SimKind.Order(2))
+	worker.Kill()
+	for id := range 3 {
+		s.buy(stack.SimKind.Order(3 + id))
+	}
+	s.AwaitTrue(`EXISTS (SELECT FROM worker_heartbeats WHERE beats >= 20)`) // It would have moved documents by now.
+	s.requireDocuments()
+
+	s.Restart(stack.Current)
+	requireAsOrdered(s, ordersWithOptions())
+	s.awaitUploads()
+	s.requireDocuments()
+}
+
+// drillRollBack returns to the previous release with parked orders and a call in flight, and upgrades again.
+func drillRollBack(t *testing.T, s *site) {
+	released := s.Tree
+	s.buy(stack.SimKind.Order(1))
+	s.SwitchTo(stack.Current)
+	s.Restart(stack.Current)
+	s.buy(stack.SimKind.Order(2))
+	parked, open := ordersWithOptions(), stack.SimKind.Order(3).With("carrier", `"b"`)
+	s.operate(0, "api", "accounts", "pause", "a")
+	s.AwaitTrue(`(SELECT paused_at FROM carrier_accounts WHERE carrier = 'a') < now() - interval '1 second'`)
+	for o := range parked {
+		s.Post(o)
+	}
+	s.AwaitTrue(`(SELECT count(*) FROM dispatch_tickets) = ` + strconv.Itoa(len(parked)))
+	s.OpenCall(s.b, open, simulator.HangAfterCharge)
+	s.Stop()
+	s.operate(0, "api", "accounts", "resume", "a")
+
+	s.Restart(released)
+	s.buy(open)
+	s.buy(stack.SimKind.Order(4))
+	requireAsOrdered(s, parked)
+
+	s.Restart(stack.Current)
+	s.buy(stack.SimKind.Order(5))
+	s.requireDocuments()
+	s.requireOnce()
+	require.Len(t, s.ledger(), 5+len(parked))
+}
+
+// drillRecoverBesideRelease lets the release's worker be the first to see a restored database.
+func drillRecoverBesideRelease(t *testing.T, s *site) {
+	released, lost := s.Tree, stack.SimKind.Order(2)
+	s.set("WAYBILL_DOCUMENT_STORE", "")
+	s.SwitchTo(stack.Current)
+	s.Restart(stack.Current)
+	s.buy(stack.SimKind.Order(1))
+	dump, lostSince := pgrig.Dump(t, s.cluster, "postgres"), time.Now()
+	s.buy(lost)
+
+	s.moveTo(pgrig.Load(t, s.cluster, "restored", dump))
+	s.operate(0, "api", "recovery", "begin", "--lost-since", lostSince.Format(time.RFC3339))
+	s.Start("api", "serve")
+	s.Tree = released
+	s.Start("worker")
+	s.AwaitTrue(`(SELECT identity FROM database_lineage) <> ''`)
+	s.Finish(lost, http.StatusCreated)
+	s.Tree = stack.Current
+	s.Start("worker")
+	s.requireDocuments()
+	s.requireOnce()
+}
