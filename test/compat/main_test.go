@@ -81,7 +81,7 @@ func TestReleases(t *testing.T) {
 			{"VoidsWithNothingToRefund", testVoidsWithNothingToRefund, "313967a8"},
 			{"WaitingLabels", testWaitingLabels, "313967a8"},
 			{"OrdersKeepTheirRevision", testOrdersKeepTheirRevision, "313967a8"},
-			{"LostOrderKeepsItsCompany", testLostOrderKeepsItsCompany, "313967a8"},
+			{"LostOrderWithALongCompany", testLostOrderWithALongCompany, "313967a8"},
 			{"SkippedFirstChoice", testSkippedFirstChoice, "4a24100c"},
 			{"UnstoredLabel", testUnstoredLabel, "4a24100c"},
 			{"Departures", testDepartures, "4a24100c"},

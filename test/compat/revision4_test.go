@@ -79,9 +79,10 @@ func testOrdersKeepTheirRevision(t *testing.T, released string) {
 	require.ElementsMatch(t, sent, send((*installation).upgrade))
 }
 
-// testLostOrderKeepsItsCompany repeats an order that the release has bought at an account with only a key, and that a
-// restore has then lost. The repeat must have the same bytes, or the carrier would not return the label.
-func testLostOrderKeepsItsCompany(t *testing.T, released string) {
+// testLostOrderWithALongCompany repeats an order that the release has bought at an account with only a key, and that a restore has
+// then lost. The carrier returns the label only for the same bytes. Release 0.7.0 shortened the company that is now divided, so
+// its order needs manual review. Neither may be bought again.
+func testLostOrderWithALongCompany(t *testing.T, released string) {
 	sim, lostSince, o := stack.StartSimulator(t, stack.SimKind), time.Now().Format(time.RFC3339), toLongCompany(stack.SimKind.Order(1))
 	lost := newInstallation(t, released, sim.CarriersFile)
 	lost.Start("api", "serve")
@@ -95,7 +96,11 @@ func testLostOrderKeepsItsCompany(t *testing.T, released string) {
 	s.Run(0, "api", "recovery", "begin", "--actor=ann", "--why=restore", "--lost-since", lostSince)
 	s.Start("api", "serve")
 	s.Start("worker")
-	require.Equal(t, label.Field("tracking_no"), s.Finish(o, http.StatusCreated).Field("tracking_no"))
-	require.Equal(t, sent, keyedPurchases(sim, "12 Elm Street"))
+	if includes(t, released, "4a24100c") {
+		require.Equal(t, label.Field("tracking_no"), s.Finish(o, http.StatusCreated).Field("tracking_no"))
+		require.Equal(t, sent, keyedPurchases(sim, "12 Elm Street"))
+	} else {
+		require.Equal(t, "purchase_in_doubt", s.Finish(o, http.StatusConflict).Field("code"))
+	}
 	require.Len(t, sim.Charged(), 1)
 }

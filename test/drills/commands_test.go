@@ -95,7 +95,7 @@ func (h hosted) useFinanceRoutes() {
 func (h hosted) createEndpoint() {
 	receiver := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
 	h.T.Cleanup(receiver.Close)
-	h.waybill(0, "api webhooks create --caller=shop --url="+receiver.URL)
+	h.waybill(0, "webhooks create --caller=shop --url="+receiver.URL)
 }
 
 // administer changes keys, sessions, accounts and webhook endpoints, and erases order 1.
@@ -135,9 +135,9 @@ func (h hosted) recover() {
 // printReports runs the commands that write nothing.
 func (h hosted) printReports() {
 	h.waybill(0, "accounts risks", "intents settle-many --carrier=sim --verdict=bought --save="+filepath.Join(h.T.TempDir(), "plan")+audited)
-	h.waybill(0, "api keys list", "api sessions list", "api accounts list", "api accounts responses sim",
-		"api webhooks list", "api webhooks log "+h.one(`SELECT endpoint_id::text FROM webhook_endpoints`),
-		"worker archive status", "worker archive verify",
+	h.waybill(0, "keys list", "sessions list", "accounts list", "accounts responses sim",
+		"webhooks list", "webhooks log "+h.one(`SELECT endpoint_id::text FROM webhook_endpoints`),
+		"archive status", "archive verify",
 		"reconcile findings list", "reconcile findings show "+h.one(`SELECT finding_id FROM findings`), "reconcile files list",
 		"reconcile invoices", "reconcile payments list", "reconcile disputes", "reconcile months", "reconcile journal 2015-03")
 }

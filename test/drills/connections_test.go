@@ -204,7 +204,7 @@ func drillReplica(t *testing.T) {
 
 	for _, h.Tree = range []string{stack.PreviousTree(t), stack.Current} {
 		h.printReports()
-		for _, command := range []string{"doctor", "api migrate", "api keys create --caller=shop --scopes=labels:read", "reconcile close 2015-04 --preview"} {
+		for _, command := range []string{"doctor", "migrate", "keys create --caller=shop --scopes=labels:read", "reconcile close 2015-04 --preview"} {
 			out, err := h.Command(h.Tree, "waybill", strings.Fields(command)...).CombinedOutput()
 			require.Error(t, err, command)
 			require.Contains(t, string(out), "read-only", command)
