@@ -71,17 +71,18 @@ func TestBehaviour(t *testing.T) {
 	for _, c := range []struct{ prefix, result string }{
 		{"order", "accepted"},
 		{"order", "bought"},
-		{"quote of order", "rate ground at sim"},
-		{"quote of all accounts", "rate ground at sim"},
+		{"quote of order", "rate "},
+		{"quote of all accounts", "rate "},
 		{"init", "succeeded"},
 		{"command", "succeeded"},
 		{"events", "label.voided"},
 	} {
+		isResult := func(done string) bool { return strings.HasPrefix(done, c.result) }
 		names := slices.Sorted(maps.Keys(before.only(c.prefix)))
-		i := slices.IndexFunc(names, func(name string) bool { return slices.Contains(before[name].done, c.result) })
+		i := slices.IndexFunc(names, func(name string) bool { return slices.ContainsFunc(before[name].done, isResult) })
 		require.GreaterOrEqual(t, i, 0, "the corpus has no %s with the result %q", c.prefix, c.result)
 		broken := maps.Clone(now)
-		broken[names[i]] = outcome{done: slices.DeleteFunc(slices.Clone(now[names[i]].done), func(done string) bool { return done == c.result })}
+		broken[names[i]] = outcome{done: slices.DeleteFunc(slices.Clone(now[names[i]].done), isResult)}
 		require.NotEmpty(t, before.lostBy(broken), "%s without %q", names[i], c.result)
 	}
 }

@@ -29,7 +29,7 @@ func (b reviewedBooks) killNightAt(event string) {
 // must count each line of the file once.
 func testInterruptedImport(t *testing.T, released string) {
 	b := newReviewedBooks(t, released)
-	b.bill("I1", "2015-03-07", "360.00", append(freightLines(20), slices.Repeat([]string{"fee,,0.01"}, 12_000)...)...)
+	b.bill("I1", "2015-03-07", "360.00", append(freightLines(20), slices.Repeat([]string{"adjustment,,0.01"}, 12_000)...)...)
 	b.killNightAt("UPDATE OF lines ON invoice_files FOR EACH ROW") // It begins the second transaction.
 	require.Equal(t, []string{"unfinished"}, b.Query(`SELECT DISTINCT format FROM invoice_files WHERE EXISTS (SELECT FROM invoice_lines)`))
 
