@@ -3,7 +3,10 @@
 package compat
 
 import (
-	"slices"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -29,15 +32,20 @@ func (b reviewedBooks) killNightAt(event string) {
 // must count each line of the file once.
 func testInterruptedImport(t *testing.T, released string) {
 	b := newReviewedBooks(t, released)
-	b.bill("I1", "2015-03-07", "360.00", append(freightLines(20), slices.Repeat([]string{"adjustment,,0.01"}, 12_000)...)...)
+	const header = "invoice_no,invoice_date,carrier,account,currency,line_no,kind,tracking_no,amount,invoice_total,description\n"
+	var rows strings.Builder
+	for n := range 12_000 { // The long descriptions fill several transactions.
+		fmt.Fprintf(&rows, "I1,2015-03-07,usps,1,USD,%d,adjustment,,0.01,120.00,%0200[1]d\n", n+1)
+	}
+	require.NoError(t, os.WriteFile(filepath.Join(b.folder, "I1.csv"), []byte(header+rows.String()), 0o600))
 	b.killNightAt("UPDATE OF lines ON invoice_files FOR EACH ROW") // It begins the second transaction.
 	require.Equal(t, []string{"unfinished"}, b.Query(`SELECT DISTINCT format FROM invoice_files WHERE EXISTS (SELECT FROM invoice_lines)`))
 
 	b.migrate()
 	require.NotContains(t, b.finance("invoices"), "I1")
 	b.night(1)
-	require.Equal(t, []string{"36000"}, b.Query(`SELECT cents::text FROM invoice_totals`))
-	require.Equal(t, []string{"12020"}, b.Query(`SELECT count(*)::text FROM invoice_lines`))
+	require.Equal(t, []string{"12000"}, b.Query(`SELECT cents::text FROM invoice_totals`))
+	require.Equal(t, []string{"12000"}, b.Query(`SELECT count(*)::text FROM invoice_lines`))
 }
 
 // testInterruptedEvaluation upgrades with results that the release has written but not published. This build must withhold the
