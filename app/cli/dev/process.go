@@ -28,7 +28,7 @@ func startProcess(name, program string, args, env []string, log string) (*daemon
 	return daemon.Launch(name, log, cmd)
 }
 
-// commandLine returns how to start one of Waybill's programs: as a subcommand of the waybill binary,
+// commandLine returns how to start one of Waybill's programs: as the waybill binary or one of its subcommands,
 // or as a file beside the dev binary.
 func commandLine(ctx context.Context, name string, args []string) (path string, allArgs []string, err error) {
 	self, err := os.Executable()
@@ -36,7 +36,10 @@ func commandLine(ctx context.Context, name string, args []string) (path string, 
 		return "", nil, fmt.Errorf("finding the programs: %w", err)
 	}
 	if command.Parent(ctx) != "" {
-		return self, append([]string{name}, args...), nil
+		if name != "waybill" {
+			args = append([]string{name}, args...)
+		}
+		return self, args, nil
 	}
 	path = filepath.Join(filepath.Dir(self), name)
 	if _, err := os.Stat(path); err != nil {

@@ -117,7 +117,7 @@ func unlessInterrupted(ctx context.Context, err error) error {
 
 // start brings the service up and returns what to try with it.
 func (c *runCmd) start(ctx context.Context, s *stack) (string, error) {
-	if _, err := s.api(ctx, "migrate"); err != nil {
+	if _, err := s.waybill(ctx, "migrate"); err != nil {
 		return "", err
 	}
 	fmt.Fprintln(os.Stderr, "Starting the simulated carrier, the worker and the API…")
@@ -247,7 +247,7 @@ func (k keptKey) load(ctx context.Context, s *stack, api string) (string, error)
 			return kept.key, nil
 		}
 	}
-	made, err := s.api(ctx, "keys", "create", "--caller", k.caller, "--scopes", k.scopes)
+	made, err := s.waybill(ctx, "keys", "create", "--caller", k.caller, "--scopes", k.scopes)
 	if err != nil {
 		return "", err
 	}

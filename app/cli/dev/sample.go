@@ -124,7 +124,7 @@ func (s *sample) order(ctx context.Context, state string, changes fields) (found
 }
 
 func (s *sample) pause(ctx context.Context) error {
-	_, err := s.stack.api(ctx, "accounts", "pause", "primary", "--actor", "sample", "--why", "Contract under review")
+	_, err := s.stack.waybill(ctx, "accounts", "pause", "primary", "--actor", "sample", "--why", "Contract under review")
 	return err
 }
 
@@ -176,7 +176,7 @@ func (s *sample) void(ctx context.Context) error {
 
 // subscribe adds a webhook endpoint whose deliveries fail, because the simulator has no such route.
 func (s *sample) subscribe(ctx context.Context) error {
-	_, err := s.stack.api(ctx, "webhooks", "create", "--caller", caller, "--url", s.client.carrier+"/webhooks")
+	_, err := s.stack.waybill(ctx, "webhooks", "create", "--caller", caller, "--url", s.client.carrier+"/webhooks")
 	return err
 }
 

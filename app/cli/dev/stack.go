@@ -108,12 +108,11 @@ func (s *stack) run(ctx context.Context, program string, args ...string) (stdout
 	return stdout, 0, nil
 }
 
-// api runs a command of the API's program that has to succeed, and returns what it printed.
-func (s *stack) api(ctx context.Context, args ...string) ([]byte, error) {
-	stdout, status, err := s.run(ctx, "api", args...)
+// waybill runs a command that has to succeed, and returns what it printed.
+func (s *stack) waybill(ctx context.Context, args ...string) ([]byte, error) {
+	stdout, status, err := s.run(ctx, "waybill", args...)
 	if err == nil && status != 0 {
-		err = fmt.Errorf("api %s ended with status %d; see %s",
-			args[0], status, filepath.Join(s.dir, "api.log"))
+		err = fmt.Errorf("waybill %s ended with status %d; see %s", args[0], status, filepath.Join(s.dir, "waybill.log"))
 	}
 	return stdout, err
 }

@@ -12,4 +12,4 @@ spec:
     spec:
       restartPolicy: Never
       {{- include "waybill.pod" $c | nindent 6 }}
-          command: [waybill, api, migrate]
+          command: [waybill, migrate]
