@@ -34,7 +34,8 @@ func refuseLeases(ctx context.Context, conn *pgx.Conn) error {
 	}
 	if seconds > 0 {
 		return fmt.Errorf("a worker holds a lease in this database, and its release is too old to run during this upgrade. "+
-			"Nothing was changed. Stop all of Waybill's programs, wait %.0f s for the lease to end, and run \"waybill migrate\" again",
+			"Nothing was changed. Stop all of Waybill's programs, and run \"waybill migrate\" again. "+
+			"If the worker was killed, first wait %.0f s for its lease to end",
 			math.Ceil(seconds))
 	}
 	return nil

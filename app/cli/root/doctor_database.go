@@ -94,7 +94,7 @@ func (c doctorCommand) checkDatabase(p *command.Process, r *report) {
 	for _, check := range databaseChecks {
 		check.run(ctx, pool, r, declared)
 	}
-	if r.check("schema", schemaErr, `Run "waybill migrate".`) {
+	if r.check("schema", schemaErr, `Run "waybill migrate". For an upgrade, first read docs/operators/upgrading.md.`) {
 		checkLineage(ctx, r, pool)
 		reportCoverage(r, coverage, err)
 		checkUpkeep(ctx, r, pool)
