@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
 	"waybill/internal/pgcluster"
@@ -122,4 +123,32 @@ func TestWitnessMissesACommitAfterItsLastHeartbeat(t *testing.T) {
 			require.Equal(t, tt.lose, strings.Contains(reason, "lacks a commit"), reason)
 		})
 	}
+}
+
+// An API's heartbeat does not lock the lineage, so it can report a loss while an operator is acknowledging that same loss.
+func TestALossReportedDuringItsAcknowledgementHoldsNothing(t *testing.T) {
+	t.Parallel()
+	b := setup(t, keyed, func(c *Config) { c.DetectLostCommits = true })
+	ctx := t.Context()
+	api := &lineage.Monitor{InTx: b.box.txn.InPlainTx, Witness: new(lineage.Witness)}
+	require.NoError(t, api.Beat(ctx))
+	loseHeartbeat := func() {
+		b.exec(`UPDATE lineage_witnesses SET beats = 0 WHERE witness_id NOT IN (SELECT worker_id FROM worker_heartbeats)`)
+	}
+	held := func() bool {
+		require.NoError(t, b.box.CheckCommits(ctx))
+		return b.box.Inert()
+	}
+	require.False(t, held())
+
+	loseHeartbeat()
+	require.NoError(t, pgx.BeginFunc(ctx, b.db, func(tx pgx.Tx) error {
+		testdb.Exec(t, tx, lineage.Acknowledge)
+		return api.Beat(ctx)
+	}))
+	require.False(t, held())
+
+	loseHeartbeat()
+	require.NoError(t, api.Beat(ctx))
+	require.True(t, held(), "a later loss is a new one")
 }

@@ -167,7 +167,9 @@ func (w *Witness) testify(ctx context.Context, tx pgx.Tx, now server, acknowledg
 		}
 	}
 	if missed {
-		t.MissedAt = now.seenAt
+		// The loss is dated at the last heartbeat, so that an acknowledgement which is committing right now covers it too.
+		// The earlier server's clock may have been ahead, and a date in the future could not be acknowledged.
+		t.MissedAt = slices.MinFunc([]time.Time{t.SeenAt, now.seenAt}, time.Time.Compare)
 	}
 	if !t.isOn(current) {
 		if !proved && now.promotedSince(w.server) {
