@@ -44,7 +44,7 @@ func TestComposeBuildsTheImageOnce(t *testing.T) {
 		require.Contains(t, dockerfile, "\nARG "+name+"="+value+"\n", "the two files must have the same defaults")
 	}
 	version := strings.TrimPrefix(build.Args["GO_IMAGE"], "golang:")
-	require.Contains(t, readFile(t, "../../go.mod"), "\ngo "+version+"\n", "the build downloads no other toolchain")
+	require.Contains(t, readFile(t, "../../go.mod"), "\ntoolchain go"+version+"\n", "the build downloads no other toolchain")
 }
 
 // Volumes of every release have their data at the top. Images from postgres:18 on look there only if PGDATA says so.
