@@ -182,10 +182,10 @@ func TestAServerThatVanishedWithoutAWord(t *testing.T) {
 			_, err := b.box.Revisions.Revise(t.Context(), s.CallerID, id, revise.Change{}, nil)
 			return err
 		},
-		"bytes": func() error { _, _, err := b.box.Documents.Label(t.Context(), s.CallerID, id, 1); return err },
-		"ring":  func() error { _, err := requeueOrphans(t.Context(), b.box); return err },
-		"sweep": func() error { _, err := b.box.Maintenance.SweepKeys(t.Context()); return err },
-		"gauge": func() error { return b.box.Maintenance.Gauge(t.Context()) },
+		"bytes":  func() error { _, _, err := b.box.Documents.Label(t.Context(), s.CallerID, id, 1); return err },
+		"revive": func() error { _, err := b.box.Maintenance.ReviveJobs(t.Context()); return err },
+		"sweep":  func() error { _, err := b.box.Maintenance.SweepKeys(t.Context()); return err },
+		"gauge":  func() error { return b.box.Maintenance.Gauge(t.Context()) },
 		"job": func() error {
 			return b.buyer.Work(t.Context(), rung(jobs.BuyLabel{IntentID: id, Carrier: "whose?"}))
 		},
