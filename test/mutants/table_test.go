@@ -977,7 +977,7 @@ var table = []mutant{
 	},
 	{
 		"a replaced order records no risk", "outbox/settle/replaced.go",
-		one(`tx, intentID, ByCaller`, `tx, uuid.Nil, ByCaller`),
+		one(`tx, intentID, ByCaller`, `tx, uuid.Nil(), ByCaller`),
 		"./outbox", "TestRiskedLabelIsVoided/ReplacedSearch",
 		"the first label would stay live",
 	},
