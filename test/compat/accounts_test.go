@@ -103,6 +103,8 @@ func testUnstoredLabel(t *testing.T, released string) {
 	require.Equal(t, []string{number}, s.Query(`SELECT tracking_no FROM carrier_calls WHERE outcome = 'bought'`))
 	s.Run(0, "waybill", "intents", "settle", intent, "--verdict=bought", "--account=A12345", "--service=03", "--cost-unknown", "--currency=USD",
 		"--tracking-no", number, "--carrier-label-id", number, "--actor=ops", "--why=timeline")
-	require.Equal(t, http.StatusOK, s.Get(s.URL+s.Finish(o, http.StatusCreated).Location+"/document").Status)
+	document := s.URL + s.Finish(o, http.StatusCreated).Location + "/document"
+	s.Await("a worker has attached the kept document", func() bool { return s.Get(document).Field("code") != "document_pending" })
+	require.Equal(t, http.StatusOK, s.Get(document).Status)
 	s.requireBoughtOnce(sim)
 }
