@@ -116,6 +116,7 @@ CREATE TABLE public.label_intents (
     called_options integer,
     pieces smallint DEFAULT 1 NOT NULL,
     other_payer boolean,
+    called_credentials integer,
     CONSTRAINT label_intents_called CHECK (((calls = 0) = (first_called_at IS NULL))),
     CONSTRAINT label_intents_doubt CHECK (((state = 'in_doubt'::text) = (settled_by IS NOT NULL))),
     CONSTRAINT label_intents_finished CHECK (((state = ANY (ARRAY['purchased'::text, 'rejected'::text, 'failed'::text])) = (finished_at IS NOT NULL))),
@@ -756,6 +757,16 @@ CREATE TABLE public.idempotency_keys (
 )
 WITH (fillfactor='90');
 
+-- outbox/query: The name that references and carrier keys contain.
+CREATE TABLE public.installation (
+    singleton boolean DEFAULT true NOT NULL,
+    name text NOT NULL,
+    named_at timestamp with time zone NOT NULL,
+    adopted boolean DEFAULT false NOT NULL,
+    CONSTRAINT installation_name_check CHECK ((name ~ '^([0-9A-V]{6})?$'::text)),
+    CONSTRAINT installation_singleton_check CHECK (singleton)
+);
+
 -- outbox/recovery: When the caller says that it first sent an order.
 CREATE TABLE public.intent_first_sent (
     intent_id uuid NOT NULL,
@@ -1320,6 +1331,7 @@ CREATE TABLE public.recoveries (
     last_heartbeat timestamp with time zone,
     check_labels integer DEFAULT 0 NOT NULL,
     prepared boolean DEFAULT false NOT NULL,
+    witnessed boolean DEFAULT false NOT NULL,
     CONSTRAINT recoveries_ended CHECK ((((ended_at IS NULL) = (ended_by IS NULL)) AND ((ended_at IS NULL) = (ended_why IS NULL)))),
     CONSTRAINT recoveries_lost CHECK ((lost_since <= began_at))
 );
@@ -1336,7 +1348,7 @@ ALTER TABLE public.recoveries ALTER COLUMN recovery_id ADD GENERATED ALWAYS AS I
 -- outbox/recovery: A recovery's lookups of one version of a parcel at one account.
 CREATE TABLE public.recovery_checks (
     check_id uuid NOT NULL,
-    recovery_id bigint NOT NULL,
+    recovery_id bigint,
     intent_id uuid NOT NULL,
     label_version integer NOT NULL,
     reference text NOT NULL,
@@ -1446,6 +1458,15 @@ CREATE TABLE public.tracking_accounts (
     prepaid boolean DEFAULT false NOT NULL
 )
 WITH (fillfactor='20');
+
+-- storage/lineage: The latest restart that no witness has confirmed, after which orders ask the carriers for their label.
+CREATE TABLE public.unconfirmed_restart (
+    singleton boolean DEFAULT true NOT NULL,
+    started_at timestamp with time zone NOT NULL,
+    lost_since timestamp with time zone NOT NULL,
+    ask_until timestamp with time zone DEFAULT 'infinity'::timestamp with time zone NOT NULL,
+    CONSTRAINT unconfirmed_restart_singleton_check CHECK (singleton)
+);
 
 -- outbox/manifest: A derived table with the groups of labels that a manifest treats alike.
 CREATE TABLE public.unmanifested_classes (
@@ -1660,6 +1681,9 @@ ALTER TABLE ONLY public.first_sent_conflicts
 ALTER TABLE ONLY public.idempotency_keys
     ADD CONSTRAINT idempotency_keys_pkey PRIMARY KEY (caller_id, idem_key);
 
+ALTER TABLE ONLY public.installation
+    ADD CONSTRAINT installation_pkey PRIMARY KEY (singleton);
+
 ALTER TABLE ONLY public.intent_first_sent
     ADD CONSTRAINT intent_first_sent_pkey PRIMARY KEY (intent_id);
 
@@ -1866,6 +1890,9 @@ ALTER TABLE ONLY public.spend_reservations
 
 ALTER TABLE ONLY public.tracking_accounts
     ADD CONSTRAINT tracking_accounts_pkey PRIMARY KEY (carrier);
+
+ALTER TABLE ONLY public.unconfirmed_restart
+    ADD CONSTRAINT unconfirmed_restart_pkey PRIMARY KEY (singleton);
 
 ALTER TABLE ONLY public.unmanifested_classes
     ADD CONSTRAINT unmanifested_classes_pkey PRIMARY KEY (class);
@@ -2188,6 +2215,8 @@ CREATE INDEX recovery_checks_due ON public.recovery_checks USING btree (due_at) 
 
 CREATE INDEX recovery_checks_found ON public.recovery_checks USING btree (reference) WHERE (result = ANY (ARRAY['live'::text, 'voided'::text]));
 
+CREATE INDEX recovery_checks_questions ON public.recovery_checks USING btree (intent_id) WHERE (recovery_id IS NULL);
+
 CREATE UNIQUE INDEX recovery_declarations_once ON public.recovery_declarations USING btree (recovery_id, COALESCE(caller_id, ''::text));
 
 CREATE INDEX recovery_intents_open ON public.recovery_intents USING btree (stage, intent_id) WHERE (stage <> 'done'::text);
@@ -2233,7 +2262,11 @@ CREATE TRIGGER carrier_calls_cancellation AFTER INSERT ON public.carrier_calls F
 CREATE TRIGGER carrier_calls_drop_text BEFORE INSERT ON public.carrier_calls FOR EACH ROW WHEN (((new.carrier_message <> ''::text) AND (new.actor IS NULL))) EXECUTE FUNCTION public.drop_text_of_erased('carrier_message');
 
 -- outbox/internal/txn: Enforces that a worker older than the previous release gets no lease.
-CREATE TRIGGER idempotency_keys_gate BEFORE UPDATE OF lease_token ON public.idempotency_keys FOR EACH ROW WHEN (((new.lease_token IS NOT NULL) AND (new.lease_token IS DISTINCT FROM old.lease_token) AND (COALESCE((NULLIF(current_setting('waybill.worker_schema'::text, true), ''::text))::integer, 0) < 98))) EXECUTE FUNCTION public.refuse_outdated_worker();
+CREATE TRIGGER idempotency_keys_gate BEFORE UPDATE OF lease_token ON public.idempotency_keys FOR EACH ROW WHEN (((new.lease_token IS NOT NULL) AND (new.lease_token IS DISTINCT FROM old.lease_token) AND
+        CASE COALESCE((NULLIF(current_setting('waybill.worker_schema'::text, true), ''::text))::integer, 0)
+            WHEN 98 THEN public.installation_is_named()
+            ELSE (COALESCE((NULLIF(current_setting('waybill.worker_schema'::text, true), ''::text))::integer, 0) < 98)
+        END)) EXECUTE FUNCTION public.refuse_outdated_worker();
 
 -- reconcile/store: Enforces that an invoice's lines are deleted with it, in place of a foreign key.
 CREATE TRIGGER invoices_take_their_lines AFTER DELETE ON public.invoices REFERENCING OLD TABLE AS gone FOR EACH STATEMENT EXECUTE FUNCTION public.delete_lines_of_invoices();
@@ -2461,7 +2494,8 @@ CREATE VIEW public.live_processes AS
 
 -- order/fleet: The workers that are too old to buy.
 CREATE VIEW public.outdated_workers AS
-    SELECT process_id, accounts, seen_at FROM processes WHERE program = 'worker' AND (release IS NULL OR release IN ('0.6.0', '0.7.0'));
+    SELECT process_id, accounts, seen_at FROM processes
+    WHERE program = 'worker' AND (release IS NULL OR release IN ('0.6.0', '0.7.0') OR release = '0.8.0' AND installation_is_named());
 
 -- outbox/accountstate: The accounts that have had no worker for long enough to count as removed.
 CREATE VIEW public.removed_accounts AS
@@ -2658,6 +2692,13 @@ BEGIN
     INSERT INTO audit_log (actor, action, subject, reason)
     SELECT 'waybill', 'intent.hold', intent_id::text, 'An operator put version ' || from_version || ' on hold.' FROM inherited;
 END $function$;
+
+-- outbox/query: Reports whether carrier keys contain a name, which a worker of release 0.8.0 would leave out.
+CREATE OR REPLACE FUNCTION public.installation_is_named()
+ RETURNS boolean
+ LANGUAGE sql
+ STABLE
+AS $function$ SELECT name <> '' FROM installation $function$;
 
 -- outbox/shippable: Reports whether an order is a return, also after its erasure.
 CREATE OR REPLACE FUNCTION public.is_return(intent uuid)

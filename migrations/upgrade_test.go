@@ -13,13 +13,13 @@ import (
 	"waybill/test/testdb"
 )
 
-// atSchema returns a database to which only the first migrations have been applied.
+// atSchema returns a database to which a release has applied its migrations. No release had the file 0000.
 func atSchema(t *testing.T, schema int) (url string, pool *pgxpool.Pool) {
 	t.Helper()
 	names, err := filepath.Glob("[0-9]*.sql")
 	require.NoError(t, err)
 	released := fstest.MapFS{}
-	for _, name := range names[:schema] {
+	for _, name := range names[1:][:schema] {
 		content, err := os.ReadFile(name)
 		require.NoError(t, err)
 		released[name] = &fstest.MapFile{Data: content}
@@ -51,4 +51,22 @@ func TestMigrateRefusesALeaseOnlyInAnOlderDatabase(t *testing.T) {
 			require.NoError(t, migrations.Check(t.Context(), pool))
 		})
 	}
+}
+
+func TestOnlyANewDatabaseGetsAName(t *testing.T) {
+	t.Parallel()
+	nameAfterMigrating := func(url string) string {
+		require.NoError(t, migrations.Migrate(t.Context(), url))
+		return testdb.Column[string](t, testdb.Pool(t, url), `SELECT name FROM installation`)[0]
+	}
+	released, _ := atSchema(t, 17)
+	require.Empty(t, nameAfterMigrating(released), "even without orders, it may be the backup of a database that had some")
+
+	fresh := testdb.Empty(t)
+	name := nameAfterMigrating(fresh)
+	require.Regexp(t, `^[0-9A-V]{6}$`, name)
+	require.Equal(t, name, nameAfterMigrating(fresh))
+
+	interrupted, _ := atSchema(t, 16)
+	require.NotContains(t, []string{"", name}, nameAfterMigrating(interrupted))
 }

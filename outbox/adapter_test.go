@@ -11,7 +11,6 @@ import (
 	"waybill/carrier"
 	"waybill/outbox/machine"
 	"waybill/outbox/purchase"
-	"waybill/outbox/query"
 )
 
 // cachingCarrier returns the same slice from every lookup.
@@ -46,7 +45,7 @@ func TestAdapterResultsAreNotModified(t *testing.T) {
 		b.again(id) // Dismisses the first label.
 
 		second := *dearLabel()
-		second.ID, second.TrackingNo, second.Reference = "L1", "T1", query.Reference(s.Parcel)
+		second.ID, second.TrackingNo, second.Reference = "L1", "T1", referenceOf(s)
 		want := []carrier.Label{*dearLabel(), second}
 		c := cachingCarrier{b.carrier, slices.Clone(want)}
 		b.buyer.Accounts["sim"] = purchase.Account{Carrier: c, Timeout: 20 * time.Second}

@@ -23,7 +23,6 @@ import (
 	"waybill/outbox/internal/txn"
 	"waybill/outbox/machine"
 	"waybill/outbox/purchase"
-	"waybill/outbox/query"
 	"waybill/outbox/settle"
 	"waybill/test/testdb"
 )
@@ -78,8 +77,8 @@ func TestPurchase(t *testing.T) {
 			require.Equal(t, string(label.Encode()), string(a.Body))
 			document, _, err := b.box.Documents.Label(t.Context(), s.CallerID, a.LabelID, 1)
 			require.NoError(t, err)
-			require.Equal(t, "%PDF for "+query.Reference(s.Parcel), string(document.Content))
-			require.Equal(t, "carrier:fulfilment:"+s.Key, b.carrier.calls[0].CarrierKey)
+			require.Equal(t, "%PDF for "+referenceOf(s), string(document.Content))
+			require.Equal(t, "carrier:T0T0T0:fulfilment:"+s.Key, b.carrier.calls[0].CarrierKey)
 			require.Equal(t, s.Shipment, b.carrier.calls[0].Shipment)
 		})
 
@@ -371,7 +370,7 @@ func TestTakeover(t *testing.T) {
 		if charge {
 			b.carrier.mu.Lock()
 			b.carrier.charge(carrier.Purchase{
-				CarrierKey: c.Lease.Key.ForCarrier(1), Reference: c.Order.Reference,
+				CarrierKey: c.Order.CarrierKey(c.Lease.Key), Reference: c.Order.Reference,
 				Shipment: carrier.Shipment{Service: "ground", WeightG: 1450, Format: carrier.PDF},
 			})
 			b.carrier.mu.Unlock()
@@ -450,7 +449,7 @@ func TestARefusalDoesNotEndASleepersCall(t *testing.T) {
 	require.Equal(t, machine.InDoubt, b.row(id).State)
 	b.carrier.mu.Lock()
 	b.carrier.charge(carrier.Purchase{
-		CarrierKey: sleeper.Lease.Key.ForCarrier(1), Reference: sleeper.Order.Reference,
+		CarrierKey: sleeper.Order.CarrierKey(sleeper.Lease.Key), Reference: sleeper.Order.Reference,
 		Shipment: carrier.Shipment{Service: "ground", WeightG: 1450},
 	})
 	b.carrier.mu.Unlock()

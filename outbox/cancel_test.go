@@ -114,7 +114,7 @@ func TestCancel(t *testing.T) {
 			if name == "Blind" {
 				require.NoError(t, settleWithoutKey(t.Context(), b.box, settle.Settlement{
 					IntentID: id, Verdict: settle.Bought, Account: "SIM-1", Actor: "ops", Why: "invoice",
-					Label: &b.carrier.sold[query.Reference(s.Parcel)][0],
+					Label: &b.carrier.sold[referenceOf(s)][0],
 				}))
 			}
 			b.requireDiscarded(id, machine.EndCancelled)
@@ -143,7 +143,7 @@ func TestCancel(t *testing.T) {
 		t.Parallel()
 		b := setup(t, byLookup)
 		s, id := b.accepted()
-		b.carrier.charge(carrier.Purchase{Reference: query.Reference(s.Parcel), Shipment: s.Shipment})
+		b.carrier.charge(carrier.Purchase{Reference: referenceOf(s), Shipment: s.Shipment})
 		require.NoError(t, recoveries(b.box).Begin(t.Context(), recovery.Restore{LostSince: time.Now().Add(-time.Hour), Actor: "ops", Why: "restore"}))
 		require.Equal(t, machine.Pending, b.cancel(id).State)
 		b.workOn(id, 5)

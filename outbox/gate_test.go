@@ -44,6 +44,8 @@ func TestThePreviousReleaseIsTheOldestThatGetsALease(t *testing.T) {
 	t.Parallel()
 	b := setup(t, keyed)
 	_, id := b.accepted()
+	require.False(t, b.grantsLease(id, "98"), "it would leave the installation's name out of the carrier key")
+	b.exec(`UPDATE installation SET name = ''`)
 	require.Equal(t, 98, b.oldestWorker(id))
 }
 

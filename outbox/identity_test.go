@@ -40,7 +40,6 @@ func TestOrderIdentity(t *testing.T) {
 		require.Len(t, labels, 2)
 		require.Equal(t, []string{void.Requested, void.None}, []string{labels[0].VoidState, labels[1].VoidState})
 	}
-	require.Equal(t, "WBX4D63QK1RCTC4CEI9K20U00O6P", query.Reference(order("a", "#1001", true).Parcel), "references never change")
 }
 
 func TestIntentsAreListedByState(t *testing.T) {

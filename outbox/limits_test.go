@@ -94,7 +94,7 @@ func TestUnusableLabelsAreVoided(t *testing.T) {
 			id := b.accept(s).IntentID
 			b.carrier.will(reply{charge: true, answer: unknown})
 			b.workOn(id, 1)
-			spoil(&b.carrier.sold[query.Reference(s.Parcel)][0])
+			spoil(&b.carrier.sold[referenceOf(s)][0])
 			b.workOn(id, 5)
 			b.requireDiscarded(id, why)
 			b.requireEnded(s, why)

@@ -12,7 +12,6 @@ import (
 	"waybill/outbox/fetch"
 	"waybill/outbox/internal/intent"
 	"waybill/outbox/purchase"
-	"waybill/outbox/query"
 )
 
 // linkingCarrier's responses link to their documents.
@@ -71,7 +70,7 @@ func TestLinkedDocumentIsKeptForTheReview(t *testing.T) {
 	b.use(map[string]purchase.Account{"sim": {Carrier: &linkingCarrier{twoStepCarrier: &twoStepCarrier{fakeCarrier: b.carrier}}, Timeout: b.box.cfg.Lease / 3}})
 	s, id := b.accepted()
 	label := *dearLabel()
-	label.Reference = query.Reference(s.Parcel)
+	label.Reference = referenceOf(s)
 	b.carrier.will(reply{answer: carrier.Result{Outcome: carrier.Unknown, Code: "wrong_service", Label: &label}})
 	b.workOn(id, 1)
 	require.Equal(t, 1, b.count(`SELECT count(*) FROM kept_documents WHERE format = 'pdf' AND content = '%PDF from the link'`))

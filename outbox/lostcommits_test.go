@@ -60,6 +60,8 @@ func TestLostCommitsHoldPurchases(t *testing.T) {
 				require.NoError(t, b.box.CheckCommits(t.Context()))
 			}
 			require.Equal(t, tt.lost, b.box.Inert())
+			require.Equal(t, name == "RescheduledServer", b.count(`SELECT count(*) FROM unconfirmed_restart`) == 1,
+				"the carriers are asked only if the server was accepted without a witness")
 			if tt.lost {
 				requireSnooze(t, b.work(id))
 				_, cancelled := b.accepted()

@@ -8,7 +8,6 @@ import (
 	"waybill/carrier"
 	"waybill/outbox/accept"
 	"waybill/outbox/machine"
-	"waybill/outbox/query"
 	"waybill/outbox/settle"
 )
 
@@ -25,7 +24,7 @@ func TestANumberThatComesRoundAgain(t *testing.T) {
 	const number = "794958005001"
 	sold := func(s accept.Submission) *carrier.Label {
 		return &carrier.Label{
-			ID: number, TrackingNo: number, Reference: query.Reference(s.Parcel), Service: "ground", WeightG: 1450,
+			ID: number, TrackingNo: number, Reference: referenceOf(s), Service: "ground", WeightG: 1450,
 			Cost:     carrier.Money{Cents: 600, Currency: "USD"},
 			Document: carrier.Document{Format: carrier.PDF, Content: []byte("%PDF-")},
 		}

@@ -14,7 +14,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -40,7 +39,6 @@ import (
 	"waybill/outbox/manifest"
 	"waybill/outbox/purchase"
 	"waybill/outbox/query"
-	"waybill/outbox/recovery"
 	"waybill/outbox/revise"
 	"waybill/outbox/settle"
 	"waybill/outbox/tracking"
@@ -154,7 +152,6 @@ type Outbox struct {
 	intents    *intent.Store
 	dispatcher *dispatch.Dispatcher
 	lineage    *lineage.Monitor
-	planner    atomic.Pointer[recovery.Planner] // set by NewChecker
 
 	// scans limits the connections of lists and manifests, which may take seconds. Changes never wait for them.
 	scans, changes *admission.ConnLimiter

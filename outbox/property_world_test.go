@@ -250,7 +250,7 @@ func (w *world) goOn(s *stalled, asleep bool) {
 			return
 		}
 		concl = machine.ConcludeCall(s.Before, w.carrier.Buy(w.ctx, carrier.Purchase{
-			CarrierKey: s.Lease.Key.ForCarrier(s.Order.Generation), Reference: s.Order.Reference, RequestFormat: s.Order.Format, Shipment: ship,
+			CarrierKey: s.Order.CarrierKey(s.Lease.Key), Reference: s.Order.Reference, RequestFormat: s.Order.Format, Shipment: ship,
 		}), w.caps, w.box.cfg.Policy)
 	} else {
 		var err error
@@ -286,7 +286,7 @@ func (w *world) drop(s *stalled) {
 }
 
 // reference is what the carrier knows an intent's parcel by.
-func (w *world) reference(id uuid.UUID) string { return query.Reference(w.orders[id.String()].Parcel) }
+func (w *world) reference(id uuid.UUID) string { return referenceOf(w.orders[id.String()]) }
 
 // mayStillBuy tells whether a call is under way, or a process sleeps before its send: a person who
 // asked the carrier would not be told for certain.

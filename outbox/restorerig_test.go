@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json/v2"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -28,6 +29,7 @@ import (
 	"waybill/outbox/revise"
 	"waybill/outbox/search"
 	"waybill/outbox/void"
+	"waybill/test/testdb"
 )
 
 // ledger is what all accounts of a restore test have sold. It outlives the database.
@@ -63,10 +65,14 @@ type seller struct {
 	caps     carrier.Capabilities
 	findErr  error
 	searches int
+	finds    int
 
 	// loses is the number of purchases that sell a label and lose the response. hidden makes searches miss.
 	loses  int
 	hidden bool
+
+	// beforeFind runs once, when the next lookup has been sent.
+	beforeFind func()
 }
 
 func (s *seller) Name() string                                { return s.name }
@@ -101,8 +107,13 @@ func (s *seller) Buy(_ context.Context, p carrier.Purchase) carrier.Result {
 }
 
 func (s *seller) Find(_ context.Context, q carrier.Query) (found []carrier.Label, _ error) {
+	if before := s.beforeFind; before != nil {
+		s.beforeFind = nil
+		before()
+	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	s.finds++
 	for _, sold := range s.labels {
 		if s.findErr == nil && sold.account == s.name && sold.Reference == q.Reference {
 			found = append(found, sold.Label)
@@ -123,6 +134,17 @@ func (s *seller) Search(ctx context.Context, q carrier.Query) ([]carrier.Label, 
 		}
 	}
 	return found, err
+}
+
+func (s *seller) PieceDocuments(_ context.Context, r carrier.DocumentRequest) ([]carrier.LabelPiece, error) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	for _, sold := range s.labels {
+		if sold.account == s.name && sold.ID == r.LabelID {
+			return []carrier.LabelPiece{{ID: sold.ID, TrackingNo: sold.TrackingNo, Document: sold.Document}}, nil
+		}
+	}
+	return nil, errors.New("no such label")
 }
 
 // Void refuses a second void, as some carriers do.
@@ -201,6 +223,13 @@ func (r *restoreRig) backUp() {
 // restore returns to the backup and begins a recovery.
 func (r *restoreRig) restore() {
 	r.t.Helper()
+	r.putBack()
+	r.begin()
+}
+
+// putBack returns to the backup.
+func (r *restoreRig) putBack() {
+	r.t.Helper()
 	require.NoError(r.t, pgx.BeginFunc(r.t.Context(), r.db, func(tx pgx.Tx) error {
 		batch := &pgx.Batch{}
 		batch.Queue(`SET LOCAL session_replication_role = replica`)
@@ -210,6 +239,10 @@ func (r *restoreRig) restore() {
 		}
 		return tx.SendBatch(r.t.Context(), batch).Close()
 	}))
+}
+
+func (r *restoreRig) begin() {
+	r.t.Helper()
 	require.NoError(r.t, recoveries(r.box).Begin(r.t.Context(), recovery.Restore{LostSince: r.savedAt, Actor: "ops", Why: "a test", CheckLabels: 100}))
 }
 
@@ -358,4 +391,6 @@ func (r *restoreRig) status() recovery.Status {
 	return status
 }
 
-func referenceOf(s accept.Submission) string { return query.Reference(s.Parcel) }
+const installation query.Installation = testdb.Installation
+
+func referenceOf(s accept.Submission) string { return installation.Reference(s.Parcel) }

@@ -24,7 +24,6 @@ import (
 	"waybill/outbox/machine"
 	"waybill/outbox/problem"
 	"waybill/outbox/purchase"
-	"waybill/outbox/query"
 	"waybill/outbox/settle"
 )
 
@@ -111,7 +110,7 @@ func (b *testBundle) query(id uuid.UUID, remoteID string) carrier.Query {
 	require.NoError(b.t, b.db.QueryRow(b.t.Context(), `
 		SELECT reference, created_at, request, caller_id, idem_key, key_generation FROM label_intents WHERE intent_id = $1`,
 		id).Scan(&q.Reference, &q.Since, &q.Shipment, &owner.Caller, &owner.Name, &generation))
-	q.CarrierKey = owner.ForCarrier(generation)
+	q.CarrierKey = installation.PurchaseKey(owner.Caller, owner.Name, generation)
 	return q
 }
 
@@ -174,7 +173,7 @@ func TestTwoSteps(t *testing.T) {
 		t.Parallel()
 		b, c, _ := setupTwoSteps(t)
 		s, id := b.accepted()
-		c.charge(carrier.Purchase{Reference: query.Reference(s.Parcel), Shipment: s.Shipment})
+		c.charge(carrier.Purchase{Reference: referenceOf(s), Shipment: s.Shipment})
 		c.sells = true
 		requireSnooze(t, b.work(id))
 		require.Equal(t, "shp_1", b.remoteID(id))
@@ -343,9 +342,9 @@ func TestFailuresThatStayWithTheKey(t *testing.T) {
 		requireRetry(t, b.work(id))
 		require.NoError(t, b.work(id))
 		require.Equal(t, []string{
-			"carrier:fulfilment:" + s.Key, "carrier::2:fulfilment:" + s.Key, "carrier::3:fulfilment:" + s.Key,
+			"carrier:T0T0T0:fulfilment:" + s.Key, "carrier::2:T0T0T0:fulfilment:" + s.Key, "carrier::3:T0T0T0:fulfilment:" + s.Key,
 		}, b.carrier.keys())
-		require.Equal(t, 1, b.count(`SELECT count(*) FROM labels WHERE carrier_key = $1`, "carrier::3:fulfilment:"+s.Key))
+		require.Equal(t, 1, b.count(`SELECT count(*) FROM labels WHERE carrier_key = $1`, "carrier::3:T0T0T0:fulfilment:"+s.Key))
 	})
 
 	t.Run("AnAnswerThatProvesNothingIsLookedUp", func(t *testing.T) {
@@ -361,7 +360,7 @@ func TestFailuresThatStayWithTheKey(t *testing.T) {
 			}
 			b.age(id, replaying.Lookup.QuietPeriod())
 		}
-		require.Equal(t, []string{"carrier:fulfilment:" + s.Key, "carrier::2:fulfilment:" + s.Key}, b.carrier.keys())
+		require.Equal(t, []string{"carrier:T0T0T0:fulfilment:" + s.Key, "carrier::2:T0T0T0:fulfilment:" + s.Key}, b.carrier.keys())
 	})
 
 	t.Run("NoAnswerKeepsTheKey", func(t *testing.T) {
@@ -371,7 +370,7 @@ func TestFailuresThatStayWithTheKey(t *testing.T) {
 		s, id := b.accepted()
 		requireRetry(t, b.work(id))
 		require.NoError(t, b.work(id))
-		require.Equal(t, []string{"carrier:fulfilment:" + s.Key, "carrier:fulfilment:" + s.Key}, b.carrier.keys())
+		require.Equal(t, []string{"carrier:T0T0T0:fulfilment:" + s.Key, "carrier:T0T0T0:fulfilment:" + s.Key}, b.carrier.keys())
 		require.Equal(t, 1, b.carrier.charges())
 	})
 
@@ -410,7 +409,7 @@ func TestFailuresThatStayWithTheKey(t *testing.T) {
 		s, id := b.accepted()
 		requireRetry(t, b.work(id))
 		require.NoError(t, b.work(id))
-		require.Equal(t, []string{"carrier:fulfilment:" + s.Key, "carrier:fulfilment:" + s.Key}, b.carrier.keys())
+		require.Equal(t, []string{"carrier:T0T0T0:fulfilment:" + s.Key, "carrier:T0T0T0:fulfilment:" + s.Key}, b.carrier.keys())
 	})
 }
 
@@ -431,7 +430,7 @@ func TestGenerationsAreNobodysKey(t *testing.T) {
 	for _, caller := range []string{"a", "2", "a-2"} {
 		for _, key := range []string{"k", "2:a:k", ":2:a:k", "a:k", "2"} {
 			for generation := 1; generation <= 3; generation++ {
-				made := intent.Key{Caller: caller, Name: key}.ForCarrier(generation)
+				made := installation.PurchaseKey(caller, key, generation)
 				require.NotContains(t, seen, made)
 				seen[made] = caller
 				require.True(t, strings.HasPrefix(made, "carrier:"))

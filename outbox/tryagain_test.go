@@ -15,7 +15,6 @@ import (
 	"waybill/outbox/internal/intent"
 	"waybill/outbox/machine"
 	"waybill/outbox/purchase"
-	"waybill/outbox/query"
 	"waybill/outbox/settle"
 )
 
@@ -120,13 +119,13 @@ func TestAVoidLabelThatTheKeyBringsBack(t *testing.T) {
 	s, id := b.accepted()
 	b.carrier.will(reply{charge: true, answer: unknown})
 	require.Error(t, b.work(id), "there is a look-up to do")
-	sold := b.carrier.sold[query.Reference(s.Parcel)]
+	sold := b.carrier.sold[referenceOf(s)]
 	sold[0].Voided = true
 	b.workOn(id, 5)
 	b.again(id)
 	b.workOn(id, 5)
 	b.again(id)
-	delete(b.carrier.sold, query.Reference(s.Parcel))
+	delete(b.carrier.sold, referenceOf(s))
 	b.workOn(id, 5)
 	require.Equal(t, machine.Purchased, b.row(id).State)
 	require.Zero(t, b.count(`SELECT count(*) FROM labels WHERE carrier_label_id = $1`, sold[0].ID), "a void label is on the parcel")
@@ -163,7 +162,7 @@ func TestALabelThatWasNoneYet(t *testing.T) {
 	caps := carrier.Capabilities{Key: &carrier.Key{ReplaysFailures: true}, Lookup: byLookup.Lookup}
 	b := setup(t, caps, func(c *Config) { c.Policy.MaxFailedLookups = 1 })
 	s, id := b.accepted()
-	label := carrier.Label{ID: "S1", Reference: query.Reference(s.Parcel), Service: "ground", Cost: carrier.Money{Cents: 600, Currency: "USD"}}
+	label := carrier.Label{ID: "S1", Reference: referenceOf(s), Service: "ground", Cost: carrier.Money{Cents: 600, Currency: "USD"}}
 	unnumbered := label
 	b.carrier.will(
 		reply{answer: carrier.Result{Outcome: carrier.Unknown, Code: "label_not_ready", Answered: true, Label: &unnumbered}},

@@ -16,7 +16,6 @@ import (
 	"waybill/outbox/machine"
 	"waybill/outbox/problem"
 	"waybill/outbox/purchase"
-	"waybill/outbox/query"
 	"waybill/outbox/revise"
 	"waybill/outbox/settle"
 	"waybill/storage/document"
@@ -148,7 +147,7 @@ func TestDocumentsAreKeptForTheReview(t *testing.T) {
 	t.Run("AndDeliveredAfterIt", func(t *testing.T) {
 		t.Parallel()
 		b, s := setup(t, blind), submission()
-		id := b.wrongService(s, query.Reference(s.Parcel))
+		id := b.wrongService(s, referenceOf(s))
 		require.Equal(t, 2, b.keptAfterSweep())
 		timeline, err := b.box.Timeline(t.Context(), s.CallerID, id)
 		require.NoError(t, err)
@@ -166,7 +165,7 @@ func TestDocumentsAreKeptForTheReview(t *testing.T) {
 		b, s := setup(t, blind), submission()
 		s.Shipment = s.Shipment.WithPieces(carrier.Pieces{{WeightG: 1}, {WeightG: 2}, {WeightG: 3}})
 		piece := func(no string) carrier.LabelPiece { return carrier.LabelPiece{TrackingNo: no, Document: pdfOf(no)} }
-		settlement := charged(b.wrongService(s, query.Reference(s.Parcel), piece("GRD9"), piece("B"), piece("C")), b.carrier.Account())
+		settlement := charged(b.wrongService(s, referenceOf(s), piece("GRD9"), piece("B"), piece("C")), b.carrier.Account())
 		settlement.Label.Pieces = []carrier.LabelPiece{{TrackingNo: "GRD9"}, {TrackingNo: "C"}, {TrackingNo: "B"}}
 		label := b.settleAndFetch(settlement)
 		for i, p := range settlement.Label.Pieces {
@@ -178,7 +177,7 @@ func TestDocumentsAreKeptForTheReview(t *testing.T) {
 	t.Run("ButNotGivenToAnotherLabel", func(t *testing.T) {
 		t.Parallel()
 		b, s := setup(t, blind), submission()
-		settlement := charged(b.wrongService(s, query.Reference(s.Parcel)), b.carrier.Account())
+		settlement := charged(b.wrongService(s, referenceOf(s)), b.carrier.Account())
 		settlement.Label.TrackingNo = "OTHER"
 		require.ErrorIs(t, b.documentError(b.settleAndFetch(settlement)), problem.ErrNotFound)
 	})
@@ -191,7 +190,7 @@ func TestDocumentsAreKeptForTheReview(t *testing.T) {
 	t.Run("UntilTheOrderIsErased", func(t *testing.T) {
 		t.Parallel()
 		b, s := setup(t, blind), submission()
-		require.NoError(t, settleWithoutKey(t.Context(), b.box, charged(b.wrongService(s, query.Reference(s.Parcel)), b.carrier.Account())))
+		require.NoError(t, settleWithoutKey(t.Context(), b.box, charged(b.wrongService(s, referenceOf(s)), b.carrier.Account())))
 		b.must(b.box.Maintenance.EraseOrder(t.Context(), s.Parcel.Shop, s.Parcel.Order(), "ops", "a request"))
 		require.Zero(t, b.count(`SELECT count(*) FROM kept_documents`))
 	})

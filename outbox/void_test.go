@@ -13,7 +13,6 @@ import (
 
 	"waybill/carrier"
 	"waybill/outbox/accept"
-	"waybill/outbox/internal/intent"
 	"waybill/outbox/jobs"
 	"waybill/outbox/problem"
 	"waybill/outbox/purchase"
@@ -209,7 +208,7 @@ func TestVoid(t *testing.T) {
 		v.ask(was.ID)
 		require.Error(t, v.work(was.ID))
 		require.NoError(t, v.work(was.ID))
-		want := carrier.VoidRequest{LabelID: v.carrier.voids[0].LabelID, CarrierKey: "carrier::void:fulfilment:" + v.order.Key}
+		want := carrier.VoidRequest{LabelID: v.carrier.voids[0].LabelID, CarrierKey: "carrier::void:T0T0T0:fulfilment:" + v.order.Key}
 		for i := range v.carrier.voids {
 			require.Positive(t, v.carrier.voids[i].Age)
 			require.Equal(t, v.order.Shipment.ShipTo, v.carrier.voids[i].Shipment.ShipTo)
@@ -218,7 +217,7 @@ func TestVoid(t *testing.T) {
 		require.Equal(t, []carrier.VoidRequest{want, want}, v.carrier.voids)
 		for _, key := range []string{v.order.Key, v.order.Key + ":void", "void:" + v.order.Key} {
 			for generation := range 3 {
-				require.NotEqual(t, want.CarrierKey, intent.Key{Caller: "fulfilment", Name: key}.ForCarrier(generation))
+				require.NotEqual(t, want.CarrierKey, installation.PurchaseKey("fulfilment", key, generation))
 			}
 		}
 	})

@@ -10,7 +10,6 @@ import (
 	"waybill/carrier"
 	"waybill/outbox/accept"
 	"waybill/outbox/machine"
-	"waybill/outbox/query"
 	"waybill/outbox/settle"
 )
 
@@ -132,7 +131,7 @@ func TestTwoLabelsUnderOneReference(t *testing.T) {
 	s, id := b.accepted()
 	requireSnooze(t, b.work(id))
 	b.carrier.mu.Lock()
-	second := b.carrier.sold[query.Reference(s.Parcel)][0]
+	second := b.carrier.sold[referenceOf(s)][0]
 	second.ID, second.TrackingNo = "L-again", "GRD-again"
 	b.carrier.sold[second.Reference] = append(b.carrier.sold[second.Reference], second)
 	b.carrier.mu.Unlock()

@@ -68,15 +68,14 @@ func (o *Outbox) NewChecker(accounts map[string]purchase.Account) *recovery.Chec
 		}
 		planner.Accounts = append(planner.Accounts, account)
 	}
-	o.planner.Store(planner)
-	o.Purchases.Checks.Store(true)
+	o.Purchases.Planner.Store(planner)
 	return recovery.NewChecker(o.txn, o.river, o.Purchases.LabelJobs("checker", "check_id", accounts))
 }
 
 // AdvanceRecovery plans a recovery's lookups and applies their results. It returns the number of intents
 // that it dealt with. Call it about once a second, after [Outbox.NewChecker].
 func (o *Outbox) AdvanceRecovery(ctx context.Context) (int, error) {
-	planner := o.planner.Load()
+	planner := o.Purchases.Planner.Load()
 	if planner == nil || o.Inert() {
 		return 0, nil
 	}

@@ -101,8 +101,8 @@ func (k InvoiceKey) Canonical() InvoiceKey {
 // digest tells a line's content, wherever it was read. Digests of an invoice's lines are added up, so
 // that their order plays no part.
 func digest(l invoice.Line) uint64 {
-	if strings.HasPrefix(l.Reference, "WBX") {
-		l.Reference = "" // Stored digests were computed without the references of text ids.
+	if strings.HasPrefix(l.Reference, "WBX") || strings.HasPrefix(l.Reference, "WBY") {
+		l.Reference = "" // Stored digests were computed without these forms of reference.
 	}
 	h := make([]byte, 0, 512)
 	for _, text := range []string{

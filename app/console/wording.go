@@ -163,6 +163,7 @@ var reasons = map[string]string{ //nolint:gosec // G101: bad_credentials is a re
 	"look_up_later":                 "Waybill is waiting for the carrier's records to catch up.",
 	"nothing_to_ask":                "The carrier offers no safe way to repeat or look up this purchase.",
 	"account_removed":               "The account was removed from carriers.yaml, so Waybill cannot ask the carrier.",
+	"secret_changed":                "The account's secret or base_url was changed while a request was unresolved, and the account does not show its earlier labels.",
 	"another_account":               "The account number or options were changed while a request was unresolved.",
 	"bought_at_once":                "The carrier confirmed the purchase.",
 	"found_by_lookup":               "The label was found under the order's reference.",

@@ -1,6 +1,8 @@
 package catalog
 
 import (
+	"crypto/sha256"
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -63,4 +65,17 @@ func (s source) read(setting, file string) (string, error) {
 		return "", fmt.Errorf("%s: %s is empty", setting, path)
 	}
 	return secret, nil
+}
+
+// Credentials returns a digest of what selects the named account's customer at the carrier: the address and the secret. It is
+// stored with each call, so it must stay the same in every release. It is too short to reveal a secret, and is never 0.
+//
+// A secret that belongs to a client_id is left out, because the id already selects the customer.
+func (c *Catalog) Credentials(name string) int32 {
+	e := c.carriers[name].entry
+	if _, named := e.Options["client_id"]; named {
+		e.secret = ""
+	}
+	sum := sha256.Sum256([]byte(e.identity().Fingerprint + e.secret))
+	return int32(binary.BigEndian.Uint32(sum[:])>>1) | 1
 }

@@ -49,8 +49,9 @@ func CleanID(s string) string {
 	}, s)
 }
 
-// ours is the shape of the references that Waybill gives its labels. WBX starts that of a text id.
-var ours = regexp.MustCompile(`^WB[0-9A-VX][0-9A-V]{25}$`)
+// ours is the shape of the references that Waybill gives its labels. WBX starts that of a text id, and WBY one
+// that names its installation.
+var ours = regexp.MustCompile(`^WB[0-9A-VXY][0-9A-V]{25}$`)
 
 // OurReference picks, of all the references that a line carries, the one that has the shape of ours;
 // where none has, it is empty. Others are their senders' own words: a customer types a name there, which

@@ -16,7 +16,7 @@ var (
 	// Every program can finish an intent, which records a label and enqueues events.
 	common = []string{
 		`SELECT ON schema_migrations, river_migration, recoveries, intent_searches, risked_calls, database_lineage, clean_start`,
-		`SELECT ON lineage_witnesses`,
+		`SELECT ON lineage_witnesses, installation, unconfirmed_restart`,
 		`UPDATE ON SEQUENCE commit_proof`,
 		`SELECT ON recovery_intents, recovery_checks, recovery_declarations, intent_first_sent, first_sent_conflicts`,
 		`SELECT ON account_names, label_tracking, intent_metadata`,
@@ -76,7 +76,8 @@ var (
 		`INSERT, UPDATE ON label_tracking`,
 		`SELECT, INSERT, UPDATE ON tracking_accounts`,
 		`INSERT, UPDATE, DELETE ON recovery_intents, recovery_checks`,
-		`UPDATE (prepared) ON recoveries`,
+		`INSERT, UPDATE (prepared) ON recoveries`,
+		`INSERT, UPDATE ON unconfirmed_restart`,
 		`SELECT, UPDATE (failures, rests_until, disabled_at) ON webhook_endpoints`,
 	})
 	Archive = []string{

@@ -38,8 +38,8 @@ var auditSources = []string{
 		), 'open') THEN 'note' ELSE state END, finding_id, why
 		FROM ` + findingChanges + ` AS c
 		WHERE actor <> 'reconcile'`,
-	`SELECT began_at, recovery_id * 5 + 3, began_by, 'recovery.begin', 'Database', began_why FROM recoveries`,
-	`SELECT ended_at, recovery_id * 5 + 4, ended_by, 'recovery.end', 'Database', ended_why FROM recoveries`,
+	`SELECT began_at, recovery_id * 5 + 3, began_by, 'recovery.begin', 'Database', began_why FROM recoveries WHERE NOT witnessed`,
+	`SELECT ended_at, recovery_id * 5 + 4, ended_by, 'recovery.end', 'Database', ended_why FROM recoveries WHERE NOT witnessed`,
 }
 
 // Decisions returns a page of the audit log, newest first, for the actors whose name contains actor.

@@ -18,7 +18,8 @@ import (
 	"waybill/outbox/query"
 )
 
-// insertKeys inserts the idempotency keys that are free. It returns the first order of each, sorted by key.
+// insertKeys inserts the idempotency keys that are free. It returns the first order of each, sorted by key and with its
+// reference. The installation's name is read here because a recovery can change it, and a query of its own would cost a round trip.
 func insertKeys(ctx context.Context, tx pgx.Tx, orders []order) ([]order, error) {
 	orders = slices.Clone(orders)
 	slices.SortStableFunc(orders, func(a, b order) int { return cmp.Or(cmp.Compare(a.CallerID, b.CallerID), cmp.Compare(a.Key, b.Key)) })
@@ -33,14 +34,18 @@ func insertKeys(ctx context.Context, tx pgx.Tx, orders []order) ([]order, error)
 		-- All batches lock keys in the same order, to avoid deadlocks.
 		ORDER BY caller_id COLLATE "C", idem_key COLLATE "C"
 		ON CONFLICT DO NOTHING
-		RETURNING caller_id, idem_key`, t.Args()...)
+		RETURNING caller_id, idem_key, `+query.InstallationSQL, t.Args()...)
 	inserted := make(map[intent.Key]bool, len(orders))
 	var key intent.Key
-	if _, err := pgx.ForEachRow(rows, []any{&key.Caller, &key.Name}, func() error {
+	var installation query.Installation
+	if _, err := pgx.ForEachRow(rows, []any{&key.Caller, &key.Name, &installation}, func() error {
 		inserted[key] = true
 		return nil
 	}); err != nil {
 		return nil, fmt.Errorf("inserting %d keys: %w", len(orders), err)
+	}
+	for i := range orders {
+		orders[i].reference = installation.Reference(orders[i].Parcel)
 	}
 	return slices.DeleteFunc(orders, func(o order) bool { return !inserted[o.key()] }), nil
 }
@@ -64,7 +69,7 @@ func insertIntents(ctx context.Context, tx pgx.Tx, orders []order) (map[uuid.UUI
 		columns.Of("parcel_no", "integer", func(o *order) int32 { return o.Parcel.ParcelNo }),
 		columns.Of("label_version", "integer", func(o *order) int32 { return o.Parcel.LabelVersion }),
 		columns.Of("carrier", "text", func(o *order) string { return o.Carrier }),
-		columns.Of("reference", "text", func(o *order) string { return query.Reference(o.Parcel) }),
+		columns.Of("reference", "text", func(o *order) string { return o.reference }),
 		columns.Of("request", "json", func(o *order) string { return o.request }),
 		columns.Of("void_previous", "boolean", func(o *order) bool { return o.VoidPrevious }),
 		columns.Of("normalized", "text", func(o *order) string { return string(o.Normalized) }),

@@ -107,9 +107,11 @@ func statusSQL(table, condition, needsLabel string) string {
 const keyIsPurged = `k.caller_id IS NULL`
 
 var (
-	statusByKey       = statusSQL(`unnest($1::text[], $2::text[]) WITH ORDINALITY AS t (caller_id, idem_key, n)`, `i.caller_id = t.caller_id AND i.idem_key = t.idem_key`, keyIsPurged)
-	statusByReference = statusSQL(`unnest($1::text[], $2::bigint[]) AS t (reference, n)`, `i.reference = t.reference`, `true`)
-	statusByID        = statusSQL(`unnest($1::uuid[]) WITH ORDINALITY AS t (intent_id, n)`, `i.intent_id = t.intent_id`, keyIsPurged)
+	statusByKey    = statusSQL(`unnest($1::text[], $2::text[]) WITH ORDINALITY AS t (caller_id, idem_key, n)`, `i.caller_id = t.caller_id AND i.idem_key = t.idem_key`, keyIsPurged)
+	statusByParcel = statusSQL(
+		`unnest($1::bigint[], $2::bigint[], $3::text[], $4::text[], $5::integer[], $6::integer[]) AS t (n, order_id, order_text, shop, parcel_no, label_version)`,
+		query.SameParcel("i", "t")+` AND i.label_version = t.label_version`, `true`)
+	statusByID = statusSQL(`unnest($1::uuid[]) WITH ORDINALITY AS t (intent_id, n)`, `i.intent_id = t.intent_id`, keyIsPurged)
 )
 
 // scanStatuses stores each row at the position of its query.
@@ -153,13 +155,18 @@ func readStatuses(ctx context.Context, tx pgx.Tx, queries []statusQuery) ([]*sta
 // readByParcel fills in the results that are still nil with the intent of the same parcel.
 func readByParcel(ctx context.Context, tx pgx.Tx, queries []statusQuery, found []*status) error {
 	var positions []int
-	var references []string
+	var unmatched []statusQuery
 	for i, q := range queries {
 		if found[i] == nil {
-			positions, references = append(positions, i+1), append(references, query.Reference(q.parcel))
+			positions, unmatched = append(positions, i+1), append(unmatched, q)
 		}
 	}
-	rows, _ := tx.Query(ctx, statusByReference, references, positions)
+	rows, _ := tx.Query(ctx, statusByParcel, positions,
+		columns.Values(unmatched, func(q *statusQuery) *int64 { return columns.NullIfZero(q.parcel.OrderID) }),
+		columns.Values(unmatched, func(q *statusQuery) *string { return columns.NullIfZero(q.parcel.OrderText) }),
+		columns.Values(unmatched, func(q *statusQuery) string { return q.parcel.Shop }),
+		columns.Values(unmatched, func(q *statusQuery) int32 { return q.parcel.ParcelNo }),
+		columns.Values(unmatched, func(q *statusQuery) int32 { return q.parcel.LabelVersion }))
 	if err := scanStatuses(rows, found, true); err != nil {
 		return fmt.Errorf("reading the intents of %d parcels: %w", len(positions), err)
 	}

@@ -120,8 +120,8 @@ type order struct {
 	// request is the encoded shipment, and choices the encoded [failover.Choices] or "".
 	request, choices string
 
-	traceParent string
-	admitted    time.Time
+	reference, traceParent string
+	admitted               time.Time
 }
 
 func newOrder(s Submission, admitted time.Time) (order, error) {

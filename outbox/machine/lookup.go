@@ -81,6 +81,8 @@ func concludeEmptyLookup(before Progress, lookup carrier.Lookup, policy Policy) 
 	switch {
 	case !quietPeriodSeen(before, lookup, policy):
 		c.Reason = LookupFoundNone
+	case before.Unproved:
+		c = review(SecretChanged)
 	case before.Elsewhere:
 		c.Reason = LookElsewhere
 	case before.WrittenOff+1 >= policy.chargeableCalls(before.Unreadable):

@@ -95,7 +95,7 @@ func TestNext(t *testing.T) {
 			Plan{Step: WaitStep, Reason: AskedToWait, Delay: 59 * time.Second},
 		},
 		"look-up looks at once":       {looked(0, 0, 0), 0, byLookup, Plan{Step: LookupStep, Reason: LookUpFirst}},
-		"look-up waits between looks": {looked(1, 0, 0), 400 * time.Millisecond, byLookup, Plan{Step: WaitStep, Reason: LookUpLater, Delay: 1100 * time.Millisecond}},
+		"look-up waits between looks": {looked(1, 0, 0), 400 * time.Millisecond, byLookup, Plan{Step: WaitStep, Reason: LookUpLater, Delay: 350 * time.Millisecond}},
 		"look-up looks again":         {looked(2, 0, time.Second), 2500 * time.Millisecond, byLookup, Plan{Step: LookupStep, Reason: LookUpFirst}},
 		"never a call without a look": {looked(9, 0, time.Hour), 2 * time.Hour, byLookup, Plan{Step: LookupStep, Reason: LookUpFirst}},
 	}
@@ -131,37 +131,28 @@ func TestQuietPeriodSeen(t *testing.T) {
 	}
 }
 
-// TestQuietPeriodOverAJumpOfTheClock: the database's clock jumps ahead after the call, by any amount,
-// so that every look-up finds the quiet period to be over. The look-ups still take the whole of it.
+// TestQuietPeriodOverAJumpOfTheClock steps the clock forward before each lookup in turn. The step ends that wait at once, and
+// makes the quiet period seem over. The lookups must still take the whole of it, and not much longer without a step.
 func TestQuietPeriodOverAJumpOfTheClock(t *testing.T) {
 	t.Parallel()
-	for name, jump := range map[string]time.Duration{"None": 0, "APart": time.Second, "Hours": 5 * time.Hour} {
-		t.Run(name, func(t *testing.T) {
-			t.Parallel()
-			lookup := carrier.Lookup{Processing: 20 * time.Second, Lag: 10 * time.Second}
-			caps := carrier.Capabilities{Lookup: &lookup}
-			policy := Policy{}.WithDefaults()
-			p := Progress{
-				State: InDoubt, Calls: 1, OpenCalls: 1, Account: "SIM-1",
-				FirstCalledAt: t0, LastCallUntil: t0, Now: t0.Add(jump),
-			}
-			took := time.Duration(0)
-			for {
-				step := Next(p, "SIM-1", caps, policy)
-				if step.Step == WaitStep {
-					took += step.Delay
-					p.Now = p.Now.Add(step.Delay)
-					continue
+	lookup := carrier.Lookup{Processing: 2 * time.Minute, Lag: 10 * time.Second}
+	caps, policy := carrier.Capabilities{Lookup: &lookup}, Policy{}.WithDefaults()
+	for _, jump := range []time.Duration{0, time.Second, time.Minute, 5 * time.Hour} {
+		for before := range policy.MinLookups {
+			p := Progress{State: InDoubt, Calls: 1, OpenCalls: 1, Account: "SIM-1", FirstCalledAt: t0, LastCallUntil: t0, Now: t0}
+			var took time.Duration
+			for proved := false; !proved; p.EmptyLookups++ {
+				if p.EmptyLookups == before {
+					p.Now = p.Now.Add(jump)
 				}
-				require.Equal(t, LookupStep, step.Step)
-				if quietPeriodSeen(p, lookup, policy) {
-					break
-				}
-				p.EmptyLookups++
-				p.LastLookupAt = p.Now
+				wait := Next(p, "SIM-1", caps, policy).Delay
+				took, p.Now = took+wait, p.Now.Add(wait)
+				require.Equal(t, LookupStep, Next(p, "SIM-1", caps, policy).Step)
+				proved, p.LastLookupAt = quietPeriodSeen(p, lookup, policy), p.Now
 			}
-			require.GreaterOrEqual(t, took, lookup.QuietPeriod())
-		})
+			require.GreaterOrEqual(t, took, lookup.QuietPeriod(), "a step of %s before lookup %d", jump, before+1)
+			require.LessOrEqual(t, took, lookup.QuietPeriod()*5/4)
+		}
 	}
 }
 

@@ -14,6 +14,8 @@ const (
 	CallStep    Step = "call"    // Send the purchase that the claim has recorded.
 	PrepareStep Step = "prepare" // Quote or create the shipment at no cost, then record and send the purchase.
 	LookupStep  Step = "lookup"  // Look up the result of an open call.
+	ProveStep   Step = "prove"   // Have an account with new credentials show a label that it has sold, before a key is repeated.
+	AskStep     Step = "ask"     // Ask the carriers whether a restore has lost the order's label, and return after the delay.
 	SearchStep  Step = "search"  // Hand the open call over to a search, which can prove only a sale.
 	MoveStep    Step = "move"    // After a restore, take an assumed call to another choice to look it up there.
 	RankStep    Step = "rank"    // Quote the order's choices and sort them by price.
@@ -22,7 +24,7 @@ const (
 	ReviewStep  Step = "leave"   // Stop for manual review.
 )
 
-// Plan is a step with its reason and, for WaitStep, the delay.
+// Plan is a step with its reason and, for WaitStep and AskStep, the delay.
 type Plan struct {
 	Step   Step
 	Reason Reason
@@ -47,8 +49,12 @@ func Next(p Progress, account string, caps carrier.Capabilities, policy Policy) 
 		return call(p, NothingOpen)
 	case p.Located && p.OpenCalls == 1:
 		return Plan{Step: MoveStep, Reason: LookElsewhere}
+	case p.Located: // Another call is open here too, so the order cannot move. It must not buy either.
+		return Plan{Step: ReviewStep, Reason: LostWithRestore}
 	case p.Account != account:
 		return Plan{Step: ReviewStep, Reason: AnotherAccount}
+	case repeatable(p, caps) && p.Unproved:
+		return Plan{Step: ProveStep, Reason: SecretChanged}
 	case repeatable(p, caps):
 		return call(p, SameKeyRepeat)
 	case caps.Lookup != nil && (p.WithKey || !caps.Lookup.ByKey):
@@ -68,6 +74,10 @@ func call(p Progress, reason Reason) Plan {
 	switch {
 	case p.Held:
 		return Plan{Step: WaitStep, Reason: AccountHeld, Delay: heldDelay}
+	case p.OpenCalls == 0 && p.Unasked:
+		return Plan{Step: AskStep, Reason: CheckingParcel, Delay: questionDelay}
+	case p.OpenCalls == 0 && p.Locating:
+		return Plan{Step: WaitStep, Reason: CheckingParcel, Delay: questionDelay}
 	case p.Undecided || p.Locating:
 		return Plan{Step: WaitStep, Reason: CheckingParcel, Delay: undecidedDelay}
 	default:
@@ -83,7 +93,7 @@ func repeatable(p Progress, caps carrier.Capabilities) bool {
 	if why := p.withdrawal(); why != "" && (caps.Lookup != nil || p.Restored && why != EndCancelled) {
 		return false
 	}
-	if caps.Lookup != nil && (p.Held || p.HasFallback && p.Spent() >= callsPerChoice) {
+	if caps.Lookup != nil && (p.Held || p.Unproved || p.HasFallback && p.Spent() >= callsPerChoice) {
 		return false // A lookup can deliver a paid label now, or free the order to use another choice.
 	}
 	return caps.Class(p.Now.Sub(p.FirstCalledAt)) == carrier.Keyed && p.WithKey && p.State != InDoubt

@@ -21,13 +21,13 @@ type Policy struct {
 	// MaxUnreadableCalls is the lower cap that applies after an unreadable response. Default 2.
 	MaxUnreadableCalls int
 
-	// MinLookups is the number of empty lookups needed to prove that nothing was bought. Default 3.
+	// MinLookups is the number of empty lookups needed to prove that nothing was bought. Default 6.
 	MinLookups int
 
 	// MaxFailedLookups is the number of consecutive failed lookups before manual review. Default 500.
 	MaxFailedLookups int
 
-	// MinSpacing is the minimum time between two lookups. Default 1 s.
+	// MinSpacing is the minimum time between two lookups. Default 0.4 s.
 	MinSpacing time.Duration
 
 	// MaxDeferrals is the number of Retry-After responses after which they count against MaxCalls.
@@ -62,9 +62,9 @@ func (p Policy) WithDefaults() Policy {
 	if p.MaxCalls == 0 {
 		p.MaxCalls, p.waitsOutOutages = 50, true
 	}
-	p.MinLookups = cmp.Or(p.MinLookups, 3)
+	p.MinLookups = cmp.Or(p.MinLookups, 6)
 	p.MaxFailedLookups = cmp.Or(p.MaxFailedLookups, 500)
-	p.MinSpacing = cmp.Or(p.MinSpacing, time.Second)
+	p.MinSpacing = cmp.Or(p.MinSpacing, 400*time.Millisecond)
 	p.MaxDeferrals = cmp.Or(p.MaxDeferrals, 500)
 	p.MaxChargeableCalls = cmp.Or(p.MaxChargeableCalls, 3)
 	p.MaxUnreadableCalls = cmp.Or(p.MaxUnreadableCalls, 2)
@@ -72,10 +72,10 @@ func (p Policy) WithDefaults() Policy {
 	return p
 }
 
-// spacing spreads the required lookups over the whole quiet period, so that it elapses even if the
-// database's clock jumps ahead.
+// spacing spreads the required lookups over the quiet period and one more interval. A clock that is stepped forward
+// ends only the interval in which that happens, so the whole period still elapses.
 func (p Policy) spacing(l carrier.Lookup) time.Duration {
-	return max(p.MinSpacing, l.QuietPeriod()/time.Duration(max(1, p.MinLookups-1)))
+	return max(p.MinSpacing, l.QuietPeriod()/time.Duration(max(1, p.MinLookups-2)))
 }
 
 func (p Policy) chargeableCalls(unreadable bool) int {

@@ -8,7 +8,7 @@ const ReviewEnded Reason = "review_ended"
 // ReviewsToReconsider returns the reasons for manual review that can end by themselves at an account. The other reasons
 // rest on what the carrier has shown, which only a person can judge.
 func ReviewsToReconsider(caps carrier.Capabilities) []Reason {
-	reasons := []Reason{AccountRemoved, AnotherAccount}
+	reasons := []Reason{AccountRemoved, AnotherAccount, SecretChanged}
 	if caps.Lookup != nil || caps.Search != nil {
 		reasons = append(reasons, NothingToAsk, OutcomeUnknown)
 	}
@@ -29,7 +29,7 @@ func Reconsider(p Progress, why Reason, caps carrier.Capabilities, policy Policy
 	}
 	c := lookAgain(ReviewEnded, 0).note("resumed")
 	c.Streak = p.Streak
-	interrupted := why == AccountRemoved || why == AnotherAccount
+	interrupted := why == AccountRemoved || why == AnotherAccount || why == SecretChanged
 	if p.OpenCalls == 0 || interrupted && caps.Lookup == nil && caps.Key != nil {
 		c.State, c.SettledBy = Pending, "" // Only a pending intent repeats its call.
 	}

@@ -162,6 +162,14 @@ type Progress struct {
 	// Locating is true while those accounts are asked, and Located if one of them has the label.
 	Locating, Located bool
 
+	// Unasked is true if a restore may have lost a purchase although no call is assumed. The carriers are then asked once
+	// before the next new call, and Locating is true meanwhile.
+	Unasked bool
+
+	// Unproved is true if the open call may have been sent with other credentials, and the account has not shown since
+	// that it is the same customer. Neither a miss nor the carrier key then says anything about that call.
+	Unproved bool
+
 	// Superseded withdraws the order, because its parcel has a later version. Undecided holds its
 	// purchases until that is known and the earlier versions have finished. Both occur only after a restore.
 	Superseded, Undecided bool

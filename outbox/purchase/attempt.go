@@ -66,6 +66,8 @@ func (a *Attempt) Perform(ctx context.Context) (machine.Conclusion, error) {
 			return lookup, nil
 		}
 		return a.recordAndCall(ctx, lookup) // The lookups have proved that the open calls bought nothing.
+	case machine.ProveStep:
+		return a.proveBeforeRepeat(ctx), nil
 	case machine.RankStep:
 		return a.rank(ctx), nil
 	case machine.MoveStep:
@@ -123,7 +125,7 @@ func (a *Attempt) buy(ctx context.Context) carrier.Result {
 // purchase returns the order as the carrier gets it. Every repeat of an open call has the same key and bytes.
 func (a *Attempt) purchase() carrier.Purchase {
 	return carrier.Purchase{
-		CarrierKey:    a.Lease.Key.ForCarrier(a.Order.Generation),
+		CarrierKey:    a.Order.CarrierKey(a.Lease.Key),
 		Reference:     a.Order.Reference,
 		RemoteID:      a.Order.RemoteID,
 		Shipment:      a.Order.Shipment,

@@ -27,7 +27,16 @@ func (a *Attempt) lookUp(ctx context.Context) machine.Conclusion {
 	took := a.cfg.Now().Sub(sent)
 	a.pass.Permit.ObserveError(ctx, err)
 	found = slices.DeleteFunc(slices.Clone(found), a.Before.IsDismissed)
-	conclusion := machine.ConcludeLookup(a.Before, a.Order.Shipment, a.Order.Reference, found, err, *a.Account.Caps.Lookup, a.cfg.Policy)
+	conclude := func() machine.Conclusion {
+		return machine.ConcludeLookup(a.Before, a.Order.Shipment, a.Order.Reference, found, err, *a.Account.Caps.Lookup, a.cfg.Policy)
+	}
+	conclusion := conclude()
+	if conclusion.Reason == machine.SecretChanged { // The miss would count, if the account is still the same customer.
+		var shown bool
+		shown, err = a.proveSender(ctx)
+		a.Before.Unproved = !shown
+		conclusion = conclude()
+	}
 	if a.Before.Restored && err == nil {
 		conclusion = a.followAssumedCall(conclusion, found)
 	}
@@ -48,7 +57,7 @@ func (a *Attempt) find(ctx context.Context) ([]carrier.Label, error) {
 	}
 	found, err := a.adapter.Find(ctx, carrier.Query{
 		Reference: a.Order.Reference, RemoteID: a.Order.RemoteID, Since: since,
-		CarrierKey: a.Lease.Key.ForCarrier(a.Order.Generation), Shipment: a.Order.Shipment,
+		CarrierKey: a.Order.CarrierKey(a.Lease.Key), Shipment: a.Order.Shipment,
 	})
 	if err == nil {
 		err = fault.Point(ctx, "look_up", "after_answer")

@@ -19,6 +19,7 @@ func (s *Service) plan(c *intent.Claim, row *intent.Row, pass *Pass) (allowed bo
 		c.Before.Account = ""
 	}
 	s.joinRestore(c, row, pass)
+	s.joinCredentials(c, row)
 	choiceSettled := joinFailover(c, pass)
 
 	if pass.twoSteps() {

@@ -14,6 +14,7 @@ package purchase
 
 import (
 	"context"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -27,6 +28,7 @@ import (
 	"waybill/outbox/internal/txn"
 	"waybill/outbox/jobs"
 	"waybill/outbox/machine"
+	"waybill/outbox/recovery"
 	"waybill/storage/lineage"
 )
 
@@ -54,8 +56,14 @@ type Config struct {
 
 // Service makes the workers of one process, and asks the dispatcher for them.
 type Service struct {
-	// Searches is true if this process works search jobs. Checks is true if it works a recovery's lookups.
-	Searches, Checks atomic.Bool
+	// Searches is true if this process works search jobs.
+	Searches atomic.Bool
+
+	// Planner is set if this process works a recovery's checks.
+	Planner atomic.Pointer[recovery.Planner]
+
+	// proofs holds the latest result of each [proof], so that one request serves all orders.
+	proofs sync.Map
 
 	cfg     Config
 	routing *groupcommit.Batcher[routeRequest, routed]

@@ -57,6 +57,9 @@ func (w *Worker) reconsider(ctx context.Context, account Account, reasons []mach
 		}
 		for id, reason := range why {
 			row := rows[id]
+			if reason == machine.SecretChanged && w.refuted(w.preview(row, account, false)) {
+				continue
+			}
 			plan := func(state machine.State) machine.Step {
 				assumed := *row
 				assumed.Progress.State = state

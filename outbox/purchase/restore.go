@@ -18,11 +18,15 @@ import (
 //
 // An order with several choices carries the assumed call from one to the next, until each has been looked up.
 func (s *Service) joinRestore(c *intent.Claim, row *intent.Row, pass *Pass) {
-	cleared := row.Recovery.Cleared
+	cleared, planner := row.Recovery.Cleared, s.Planner.Load()
+	if row.Recovery.Unasked && planner != nil {
+		c.Restore.Ask = planner.Askable()
+		c.Before.Unasked = len(c.Restore.Ask) > 0
+	}
 	if row.Recovery.Unmet() {
 		addSkipped(c, row.Recovery.Skipped)
 		// A recovery's checks begin with the claim, so a job must not wait for them before it claims.
-		assumeCall(c, row, pass.twoSteps(), s.Checks.Load() && !pass.preview)
+		assumeCall(c, row, pass.twoSteps(), planner != nil && !pass.preview)
 		cleared = nil
 	}
 	if !c.Before.Restored {

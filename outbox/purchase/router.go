@@ -187,6 +187,8 @@ func (r *router) askForStep(a *applicant, trial bool) routed {
 		if standing.Reason != "" || account.RequestsPerMinute > 0 || lastCall || !c.Before.LookupMayProve(*lookup, r.cfg.Policy) || !r.session.Allows(name, *t) {
 			t.Need = policy.Request
 		}
+	case step == machine.ProveStep:
+		t.Need = policy.Request
 	case step == machine.CallStep, step == machine.PrepareStep, step == machine.WaitStep:
 		t.Need = r.purchaseNeed(a, open)
 		if open && lookup != nil && standing.Reason == "" {

@@ -1,9 +1,6 @@
 package query
 
 import (
-	"crypto/sha256"
-	"encoding/base32"
-	"encoding/binary"
 	"encoding/json/jsontext"
 	"fmt"
 	"strconv"
@@ -52,22 +49,6 @@ func (p Parcel) OrderJSON() jsontext.Value {
 	}
 	quoted, _ := jsontext.AppendQuote(nil, p.Order()) // Invalid UTF-8 is replaced, and cannot be stored anyway.
 	return quoted
-}
-
-// Reference returns the parcel's name at the carrier: 28 characters of [A-Z0-9]. It depends only on
-// the parcel, so it is the same after a database restore. Hashed references start with WBX, which
-// numeric ones cannot because X is not in the base32hex alphabet.
-func Reference(p Parcel) string {
-	encoding := base32.HexEncoding.WithPadding(base32.NoPadding)
-	if p.OrderText != "" {
-		sum := sha256.Sum256(fmt.Appendf(nil, "%d:%d:%d:%s%s", p.ParcelNo, p.LabelVersion, len(p.Shop), p.Shop, p.OrderText))
-		return "WBX" + encoding.EncodeToString(sum[:])[:25]
-	}
-	var b [16]byte
-	binary.BigEndian.PutUint64(b[:8], uint64(p.OrderID))       //nolint:gosec // G115: positive.
-	binary.BigEndian.PutUint32(b[8:12], uint32(p.ParcelNo))    //nolint:gosec // G115: positive.
-	binary.BigEndian.PutUint32(b[12:], uint32(p.LabelVersion)) //nolint:gosec // G115: positive.
-	return "WB" + encoding.EncodeToString(b[:])
 }
 
 // ParcelColumns reads the parcel of an intent i into p.

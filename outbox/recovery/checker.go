@@ -2,6 +2,7 @@ package recovery
 
 import (
 	"context"
+	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"time"
@@ -17,7 +18,7 @@ import (
 	"waybill/outbox/internal/labeljob"
 	"waybill/outbox/internal/txn"
 	"waybill/outbox/jobs"
-	"waybill/outbox/machine"
+	"waybill/outbox/query"
 	"waybill/outbox/void"
 )
 
@@ -53,9 +54,14 @@ type openCheck struct {
 	id                       uuid.UUID
 	carrier, account, caller string
 	query                    carrier.Query
-	request                  []byte
 	dueAt                    time.Time
 	left                     time.Duration
+
+	// own is true if the check asks for the label of its own intent, whose shipment is then in the query.
+	own bool
+
+	// question is true if the check belongs to no recovery. It is then sent once.
+	question bool
 
 	// awaited is true if an unfinished intent waits for the result.
 	awaited bool
@@ -78,7 +84,7 @@ func (c *openCheck) class() policy.Class {
 	}
 }
 
-// Work performs one lookup and stores its result. A failed lookup is repeated until the check expires.
+// Work performs one lookup and stores its result. A failed lookup is repeated until the check expires, unless it is a question.
 func (w *Checker) Work(ctx context.Context, job *river.Job[jobs.CheckLabel]) error {
 	c, err := w.load(ctx, job.Args.CheckID)
 	switch {
@@ -97,24 +103,24 @@ func (w *Checker) Work(ctx context.Context, job *river.Job[jobs.CheckLabel]) err
 	if err != nil {
 		return err
 	}
-	calling, cancel := context.WithTimeout(ctx, permit.Timeout)
+	calling, cancel := context.WithTimeout(ctx, min(permit.Timeout, c.left))
 	defer cancel()
+	miss, find := foundNone, permit.Carrier.Find
 	if Searches(permit.Carrier) {
-		found, err := search(calling, permit.Carrier, c)
-		if err != nil {
-			return err
-		}
-		return w.save(ctx, c, unknown, found)
+		miss, find = unknown, c.search(permit.Carrier)
 	}
-	found, err := permit.Carrier.Find(calling, c.query)
-	permit.Observe(ctx, err)
+	found, err := find(calling, c.query)
+	if miss == foundNone { // Searching is authorised and rationed separately from buying, so its errors say nothing about the account.
+		permit.Observe(ctx, err)
+	}
 	switch {
-	case errors.Is(err, carrier.ErrInconclusive), errors.Is(err, carrier.ErrNoLookup):
+	case err == nil:
+		return w.save(ctx, c, miss, found)
+	case c.question, errors.Is(err, carrier.ErrInconclusive), errors.Is(err, carrier.ErrNoLookup), errors.Is(err, carrier.ErrSearchRefused):
 		return w.save(ctx, c, unknown, nil)
-	case err != nil:
-		return fmt.Errorf("looking up reference %s: %s", c.query.Reference, carrier.Sanitise(err.Error()))
+	default:
+		return fmt.Errorf("asking for reference %s: %s", c.query.Reference, carrier.Sanitise(err.Error()))
 	}
-	return w.save(ctx, c, foundNone, found)
 }
 
 // load returns nil if the check has a result or has been deleted.
@@ -124,6 +130,7 @@ func (w *Checker) load(ctx context.Context, id uuid.UUID) (*openCheck, error) {
 	c := openCheck{id: id}
 	var key, reference string
 	var generation int
+	var request []byte
 	selected := columns.List{
 		columns.Read("i.reference", &reference),
 		columns.Read("i.idem_key", &key),
@@ -132,9 +139,11 @@ func (w *Checker) load(ctx context.Context, id uuid.UUID) (*openCheck, error) {
 		columns.Read("c.account", &c.account),
 		columns.Read("i.caller_id", &c.caller),
 		columns.Read("c.reference", &c.query.Reference),
-		columns.Read("CASE WHEN c.reference = i.reference AND c.carrier = i.carrier THEN coalesce(i.remote_id, '') ELSE '' END", &c.query.RemoteID),
-		columns.Read("least(i.created_at, i.first_called_at, "+sinceSQL+")", &c.query.Since),
-		columns.Read("CASE WHEN c.reference = i.reference THEN coalesce("+failover.RequestSQL("c.carrier")+", i.request::text) END", &c.request),
+		columns.Read(`CASE WHEN c.reference = i.reference AND c.carrier = i.carrier AND r.recovery_id IS NOT NULL
+			THEN coalesce(i.remote_id, '') ELSE '' END`, &c.query.RemoteID),
+		columns.Read("least(i.created_at, i.first_called_at, coalesce("+sinceSQL+", "+questionSinceSQL+"))", &c.query.Since),
+		columns.Read("CASE WHEN c.reference = i.reference THEN coalesce("+failover.RequestSQL("c.carrier")+", i.request::text) END", &request),
+		columns.Read("c.recovery_id IS NULL", &c.question),
 		columns.Read("c.due_at", &c.dueAt),
 		columns.Read("c.expires_at - now()", &c.left),
 		columns.Read("(c.label_version >= i.label_version OR c.parcel_no IS NOT NULL) AND i.finished_at IS NULL", &c.awaited),
@@ -144,14 +153,17 @@ func (w *Checker) load(ctx context.Context, id uuid.UUID) (*openCheck, error) {
 	err := selected.Scan(w.txn.DB.QueryRow(ctx, `
 		SELECT `+selected.SQL()+`
 		FROM recovery_checks AS c
-		JOIN recoveries AS r USING (recovery_id)
+		LEFT JOIN recoveries AS r USING (recovery_id)
 		JOIN label_intents AS i USING (intent_id)
 		WHERE c.check_id = $1 AND c.result IS NULL`, id))
 	if errors.Is(err, pgx.ErrNoRows) {
 		return nil, nil
 	}
-	if c.query.Reference == reference {
-		c.query.CarrierKey = machine.CarrierKey(c.caller, key, generation)
+	if c.own = err == nil && c.query.Reference == reference; c.own {
+		if err := json.Unmarshal(request, &c.query.Shipment); err != nil {
+			return nil, fmt.Errorf("decoding the request of reference %s: %w", reference, err)
+		}
+		c.query.CarrierKey = query.InstallationOf(reference).PurchaseKey(c.caller, key, generation)
 	}
 	return &c, txn.ReadError("check", err)
 }
@@ -174,9 +186,19 @@ func (w *Checker) save(ctx context.Context, c *openCheck, result string, found [
 		}
 	}
 	err := w.txn.InPlainTx(context.WithoutCancel(ctx), func(ctx context.Context, tx pgx.Tx) error {
-		if _, err := tx.Exec(ctx, `UPDATE recovery_checks SET result = $2, tracking_no = $3 WHERE check_id = $1 AND result IS NULL`,
-			c.id, result, carrier.Sanitise(trackingNo)); err != nil {
+		// Once a question has expired, its order may have bought the label that was found.
+		var matched bool
+		if err := tx.QueryRow(ctx, `
+			UPDATE recovery_checks SET tracking_no = $3, result = CASE WHEN $4 AND expires_at <= clock_timestamp() THEN 'unknown' ELSE $2 END
+			WHERE check_id = $1 AND result IS NULL
+			RETURNING $4 AND result IN ('live', 'voided')`, c.id, result, carrier.Sanitise(trackingNo), c.question,
+		).Scan(&matched); err != nil && !errors.Is(err, pgx.ErrNoRows) {
 			return err
+		}
+		if matched {
+			if err := recoverMatch(ctx, tx, c.id); err != nil {
+				return err
+			}
 		}
 		return void.Adopt(ctx, tx, w.river, c.carrier, voided)
 	})

@@ -44,13 +44,12 @@ func concerns(firstSent string) string {
 	return `(
 		i.created_at < coalesce(r.ended_at, 'infinity') AND (i.recovery_id = r.recovery_id OR ` + isNew(firstSent) + ` IS NOT TRUE)
 		OR EXISTS (
-			SELECT FROM recovery_checks AS c
-			WHERE c.reference = i.reference AND c.result IN ('live', 'voided') AND c.recovery_id = r.recovery_id
-			OFFSET 0
-		) OR EXISTS (
 			SELECT FROM label_intents AS o JOIN recovery_checks AS c USING (intent_id)
-			WHERE ` + query.SameOrder("o", "i") + ` AND c.parcel_no IS NOT NULL AND c.result = 'live' AND c.recovery_id = r.recovery_id
-				AND NOT EXISTS (SELECT FROM label_intents AS own WHERE own.reference = c.reference AND own.created_at < i.created_at)
+			WHERE ` + query.SameOrder("o", "i") + ` AND c.recovery_id = r.recovery_id AND (
+				coalesce(c.parcel_no, o.parcel_no) = i.parcel_no AND c.label_version = i.label_version AND c.result IN ('live', 'voided')
+				OR c.parcel_no IS NOT NULL AND c.result = 'live'
+					AND NOT EXISTS (SELECT FROM label_intents AS own WHERE own.reference = c.reference AND own.created_at < i.created_at)
+			)
 			OFFSET 0
 		)
 	)`
@@ -100,7 +99,7 @@ func (o Order) MayBeLostSQL(args ...any) (sql string, _ []any) {
 	sql = `EXISTS (
 		SELECT FROM recoveries AS r, (
 			SELECT now() AS created_at, NULL::bigint AS recovery_id, ` + param(o.CallerID, "text") + ` AS caller_id,
-				` + param(query.Reference(p), "text") + ` AS reference, ` + param(columns.NullIfZero(p.OrderID), "bigint") + ` AS order_id,
+				` + param(columns.NullIfZero(p.OrderID), "bigint") + ` AS order_id,
 				` + param(columns.NullIfZero(p.OrderText), "text") + ` AS order_text, ` + param(p.Shop, "text") + ` AS shop,
 				` + param(p.ParcelNo, "integer") + ` AS parcel_no, ` + param(p.LabelVersion, "integer") + ` AS label_version
 		) AS i

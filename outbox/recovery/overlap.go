@@ -5,7 +5,6 @@ import (
 	"slices"
 
 	"waybill/carrier"
-	"waybill/outbox/query"
 )
 
 // parcelsBehind is how many earlier parcels, besides the first, are looked up as the start of a lost shipment.
@@ -25,7 +24,7 @@ func (e enrolled) overlapChecks(accounts []Account) (checks []check) {
 		for v := max(1, version-1); v <= min(version+1, math.MaxInt32); v++ {
 			other := e.parcel
 			other.ParcelNo, other.LabelVersion = int32(first), int32(v) //nolint:gosec // G115: bounded by validation, and above.
-			if slices.Contains(e.references, query.Reference(other)) {
+			if slices.Contains(e.references, e.installation.Reference(other)) {
 				continue
 			}
 			for _, a := range accounts {

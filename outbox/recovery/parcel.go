@@ -29,13 +29,16 @@ type Standing struct {
 	Cleared  []int
 
 	// Superseded is true if the parcel has a later version, or is part of a lost label. Undecided is true
-	// while that is being checked, or an earlier version is unfinished.
+	// while that is being checked, an earlier version is unfinished, or a loss is about to be reported.
 	Superseded, Undecided bool
 
-	// Locating is true while other accounts are asked for the intent's own label. Found holds the id and
+	// Locating is true while accounts are asked for the intent's own label. Found holds the id and
 	// the number of an account that has it, or is nil.
 	Locating bool
 	Found    []string
+
+	// Unasked is true if the order must ask the carriers for its label before it buys one: see [Questions].
+	Unasked bool
 
 	// Skipped lists the alternatives that the API skipped, if the lost call may still have gone to one of them.
 	Skipped []failover.Skipped
@@ -56,14 +59,16 @@ func Columns(s *Standing) columns.List {
 		columns.Read("coalesce(parcel.undecided, false)", &s.Undecided),
 		columns.Read("coalesce(parcel.locating, false)", &s.Locating),
 		columns.Read("parcel.found", &s.Found),
+		columns.Read(unaskedSQL, &s.Unasked),
 		columns.Read("parcel.skipped", &s.Skipped),
 	}
 }
 
-// Join adds what [Columns] reads to an intent i. It costs nothing per row until the database has been restored once.
+// Join adds what [Columns] reads to an intent i. It costs nothing per row until the database has been restored once,
+// except for the first orders after a restart that nothing has confirmed.
 var Join = `
 	CROSS JOIN LATERAL (
-		SELECT max(r.recovery_id) AS recovery_id, min(` + sinceSQL + `) AS since
+		SELECT max(r.recovery_id) AS recovery_id, min(` + sinceSQL + `) AS since, max(r.began_at) AS began_at
 		FROM recoveries AS r
 		WHERE ` + concernsIntent + `
 	) AS loss
@@ -76,7 +81,8 @@ var Join = `
 					AND (c.label_version > i.label_version AND c.result IN ('live', 'voided') OR c.parcel_no IS NOT NULL AND c.result = 'live')
 				OFFSET 0
 			) AS superseded,
-			` + checking("c.label_version > i.label_version OR c.parcel_no IS NOT NULL") + ` OR ` + query.EarlierUnfinished(AbandonedSQL) + ` AS undecided,
+			` + checking("c.label_version > i.label_version OR c.parcel_no IS NOT NULL") + ` OR ` + query.EarlierUnfinished(AbandonedSQL) + `
+				OR EXISTS (SELECT FROM recoveries AS r WHERE ` + unreportedSQL + `) AS undecided,
 			` + checking("c.reference = i.reference") + ` AS locating,
 			(
 				SELECT ARRAY[c.carrier, c.account] FROM recovery_checks AS c
@@ -86,7 +92,7 @@ var Join = `
 			skipped_alternatives_to_check(i.intent_id, loss.since) AS skipped
 		FROM (SELECT) AS one
 		LEFT JOIN recovery_intents AS ri ON ri.intent_id = i.intent_id AND ri.recovery_id = i.recovery_id
-		WHERE EXISTS (SELECT FROM recoveries)
+		WHERE EXISTS (SELECT FROM recoveries) OR i.created_at < (SELECT ask_until FROM unconfirmed_restart)
 		LIMIT 1
 	) AS parcel ON true`
 

@@ -62,18 +62,29 @@ type Planner struct {
 	Accounts []Account
 }
 
+// Askable returns the accounts that can show an order's label.
+func (p Planner) Askable() []Account {
+	return slices.DeleteFunc(slices.Clone(p.Accounts), func(a Account) bool { return !a.Lookup && !a.Search })
+}
+
 // Advance takes the steps that are due, and returns the number of intents that it dealt with. Without
 // a recovery, it costs one query.
 func (p Planner) Advance(ctx context.Context) (n int, err error) {
 	reading, cancel := context.WithTimeout(ctx, txn.Timeout)
 	defer cancel()
-	var busy bool
-	if err := p.Txn.DB.QueryRow(reading, `
-		SELECT EXISTS (SELECT FROM recoveries WHERE NOT prepared) OR EXISTS (SELECT FROM recovery_intents WHERE stage <> 'done')
-			OR EXISTS (SELECT FROM recovery_checks WHERE result IS NULL)`).Scan(&busy); err != nil || !busy {
+	var asking, busy bool
+	err = p.Txn.DB.QueryRow(reading, `
+		SELECT EXISTS (SELECT FROM unconfirmed_restart WHERE ask_until = 'infinity'),
+			EXISTS (SELECT FROM recoveries WHERE NOT prepared) OR EXISTS (SELECT FROM recovery_intents WHERE stage <> 'done')
+			OR EXISTS (SELECT FROM recovery_checks WHERE result IS NULL) OR EXISTS (SELECT FROM recovery_checks WHERE recovery_id IS NULL)`,
+	).Scan(&asking, &busy)
+	if err == nil && asking {
+		err = p.stopAsking(reading)
+	}
+	if err != nil || !busy {
 		return 0, err
 	}
-	for _, step := range []func(context.Context, pgx.Tx) (int, error){p.prepare, p.plan, p.review, p.enqueue} {
+	for _, step := range []func(context.Context, pgx.Tx) (int, error){p.prepare, p.plan, p.review, p.enqueue, p.deleteQuestions, p.report} {
 		done := 0
 		err = errors.Join(err, p.Txn.InPlainTx(ctx, func(ctx context.Context, tx pgx.Tx) (err error) {
 			done, err = step(ctx, tx)
@@ -107,7 +118,7 @@ func (p Planner) prepare(ctx context.Context, tx pgx.Tx) (int, error) {
 		return int(tag.RowsAffected()), err
 	}
 	rows, _ := tx.Query(ctx, `
-		WITH r AS (UPDATE recoveries SET prepared = true WHERE NOT prepared RETURNING recovery_id, began_at, ended_at, check_labels)
+		WITH r AS (UPDATE recoveries SET prepared = true WHERE NOT prepared AND NOT witnessed RETURNING recovery_id, began_at, ended_at, check_labels)
 		SELECT r.recovery_id, l.intent_id, l.label_version, l.reference, l.carrier, l.account
 		FROM r, LATERAL (SELECT * FROM labels ORDER BY label_id DESC LIMIT r.check_labels) AS l
 		WHERE r.ended_at IS NULL AND l.void_state = 'none' AND l.bought_at BETWEEN r.began_at - $1::interval AND r.began_at`, voidWindow)
@@ -138,7 +149,7 @@ type check struct {
 	// stored is true if the label is in the database, and the check asks whether it is void.
 	stored bool
 
-	// search is true if the check searches for the order's own label at one of its choices.
+	// search is true if the check searches for the order's own label.
 	search bool
 
 	// parcel is nil unless the label would begin at another parcel than the intent.
@@ -168,6 +179,7 @@ func (p Planner) plan(ctx context.Context, tx pgx.Tx) (int, error) {
 		columns.Read(`i.carrier || ARRAY(SELECT choice ->> 'carrier' FROM json_array_elements(i.choices -> 'list') AS choice
 			WHERE choice ->> 'dropped' IS NULL OR choice ->> 'skipped' IS NOT NULL)`, &e.needed),
 		columns.Read("i.pieces", &e.pieces),
+		columns.Read(query.InstallationSQL, &e.installation),
 		columns.Read(`ARRAY(SELECT o.reference FROM all_intents AS o WHERE `+query.SameOrder("o", "i")+` AND abs(o.parcel_no - i.parcel_no) < $2)`, &e.references))
 	rows, _ := tx.Query(ctx, `
 		WITH planned AS (
@@ -233,6 +245,8 @@ type enrolled struct {
 	parcel     query.Parcel
 	unfinished bool
 
+	installation query.Installation
+
 	// known lists the versions of the parcel that have an intent.
 	known []int32
 
@@ -251,7 +265,7 @@ type enrolled struct {
 // check returns the lookup at one account of the label that begins at a parcel.
 func (e enrolled) check(label query.Parcel, a Account) check {
 	c := check{
-		recovery: e.recovery, intentID: e.intentID, version: label.LabelVersion, reference: query.Reference(label),
+		recovery: e.recovery, intentID: e.intentID, version: label.LabelVersion, reference: e.installation.Reference(label),
 		carrier: a.Name, account: a.Number,
 	}
 	if label.ParcelNo != e.parcel.ParcelNo {
@@ -288,13 +302,13 @@ func (e enrolled) checks(accounts []Account) (checks []check) {
 	return checks
 }
 
-// searches returns a search at each of the order's choices that has no lookups, if there are several such choices. A miss cannot
-// rule one of them out, so only a match tells the purchase path where to recover the label. A second match shows that
-// the order was bought twice, as when it was shipped anyway.
+// searches returns a search for the order's label at each account that has no lookups. A miss cannot rule an account out, so only
+// a match tells the purchase path where to recover the label. A second match shows that the order was bought twice, as when it
+// was shipped anyway. If only one of the order's own accounts has no lookups, the purchase path searches there itself.
 func (e enrolled) searches(accounts []Account) (checks []check) {
 	blind := slices.DeleteFunc(slices.Clone(accounts), func(a Account) bool { return a.Lookup || !slices.Contains(e.needed, a.Name) })
-	for _, a := range blind {
-		if e.unfinished && a.Search && len(blind) > 1 {
+	for _, a := range accounts {
+		if e.unfinished && a.Search && (len(blind) > 1 || !slices.Contains(e.needed, a.Name)) {
 			c := e.check(e.parcel, a)
 			c.search, c.brief = true, true // A search may be refused permanently, and must not delay manual review for long.
 			checks = append(checks, c)

@@ -14,6 +14,12 @@
 //   - A label that was bought although a later version existed is voided when that version is recovered.
 //   - A void that was lost is taken over from the carrier.
 //
+// An order that no recovery concerns may still have been lost, if it was declared new too early, or if nobody has noticed the
+// restore. While a recovery is open, and after a restart that no witness has confirmed, such an order therefore asks a question
+// before it buys: one check of its own label at every account that has a lookup or a search. A miss or an error changes nothing.
+// A match makes a recovery concern the order, which then gets that label. If no operator has begun a recovery, the match has
+// revealed the loss, and purchases stop.
+//
 // Lookups at accounts that an order does not name are best effort, so that one slow account cannot stop every purchase. A
 // label that is recovered void never voids its predecessor, because it may have been cancelled during its call.
 package recovery
@@ -48,6 +54,10 @@ type Restore struct {
 	LostSince  time.Time
 	Actor, Why string
 
+	// Reference is that of any label of the lost installation. It is needed only if this database replaces that
+	// installation, instead of being its backup.
+	Reference string
+
 	// CheckLabels is how many of the backup's latest labels are looked up, to find voids that were lost.
 	CheckLabels int
 }
@@ -74,7 +84,14 @@ func (st Store) Begin(ctx context.Context, r Restore) error {
 		return errors.New("a recovery needs since when things are lost, who says so, and why")
 	}
 	actor, why := carrier.Sanitise(r.Actor), carrier.Sanitise(r.Why)
-	err := pgx.BeginFunc(ctx, st.DB, func(tx pgx.Tx) error {
+	question, err := st.Question(ctx)
+	if err != nil {
+		return err
+	}
+	err = pgx.BeginFunc(ctx, st.DB, func(tx pgx.Tx) error {
+		if err := adoptName(ctx, tx, r, question != ""); err != nil {
+			return err
+		}
 		if _, err := tx.Exec(ctx, `
 			UPDATE recoveries SET ended_at = 'infinity', ended_by = $2, ended_why = 'restored again: ' || $3::text
 			WHERE ended_at IS NULL AND lost_since <> $1`, r.LostSince, actor, why); err != nil {

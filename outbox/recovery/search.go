@@ -2,9 +2,7 @@ package recovery
 
 import (
 	"context"
-	"encoding/json/v2"
 	"errors"
-	"fmt"
 	"slices"
 
 	"waybill/carrier"
@@ -23,24 +21,21 @@ func SearchesByReference(c carrier.Carrier) bool {
 	return Searches(c) && c.Capabilities().Lookup == nil
 }
 
-// search returns the labels that a check's search finds. An error never changes the account's state, because searching is
-// authorised and rationed separately from buying.
-func search(ctx context.Context, account carrier.Carrier, c *openCheck) ([]carrier.Label, error) {
-	searcher, ok := account.(carrier.Searcher)
-	if !ok || c.request == nil {
-		return nil, nil
+// search returns the request with which the check searches an account.
+func (c *openCheck) search(account carrier.Carrier) func(context.Context, carrier.Query) ([]carrier.Label, error) {
+	return func(ctx context.Context, q carrier.Query) ([]carrier.Label, error) {
+		searcher, ok := account.(carrier.Searcher)
+		if !ok || !c.own {
+			return nil, nil
+		}
+		found, err := searcher.Search(ctx, q)
+		if err != nil && !errors.Is(err, carrier.ErrInconclusive) {
+			return nil, err
+		}
+		if c.awaited {
+			return found, nil
+		}
+		// Tracking data may not show a void yet, so a stored label counts as live only if the carrier has printed it again.
+		return slices.DeleteFunc(slices.Clone(found), func(l carrier.Label) bool { return !l.Voided && len(l.Document.Content) == 0 }), nil
 	}
-	q := c.query
-	if err := json.Unmarshal(c.request, &q.Shipment); err != nil {
-		return nil, fmt.Errorf("decoding the request of reference %s: %w", q.Reference, err)
-	}
-	found, err := searcher.Search(ctx, q)
-	if err != nil && !errors.Is(err, carrier.ErrInconclusive) {
-		return nil, fmt.Errorf("searching for reference %s: %s", q.Reference, carrier.Sanitise(err.Error()))
-	}
-	if c.awaited {
-		return found, nil
-	}
-	// Tracking data may not show a void yet, so a stored label counts as live only if the carrier has printed it again.
-	return slices.DeleteFunc(slices.Clone(found), func(l carrier.Label) bool { return !l.Voided && len(l.Document.Content) == 0 }), nil
 }

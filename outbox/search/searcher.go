@@ -18,6 +18,7 @@ import (
 	"waybill/outbox/internal/txn"
 	"waybill/outbox/jobs"
 	"waybill/outbox/machine"
+	"waybill/outbox/query"
 )
 
 // Searcher works the jobs that search for lost purchases. Any number may run at once.
@@ -126,7 +127,8 @@ func (w *Searcher) search(ctx context.Context, job *river.Job[jobs.SearchLabel],
 	}
 	_, span := tracing.Call(tracing.Resume(ctx, t.traceParent), "carrier search")
 	r.found, r.err = find(ctx, carrier.Query{
-		Reference: t.reference, CarrierKey: machine.CarrierKey(t.caller, t.key, t.generation), Since: t.since, Shipment: r.ship,
+		Reference: t.reference, Since: t.since, Shipment: r.ship,
+		CarrierKey: query.InstallationOf(t.reference).PurchaseKey(t.caller, t.key, t.generation),
 	})
 	span.Failed(r.err != nil).End()
 	if len(r.found) == 0 && r.err != nil && !permit.Counts(working, r.err) {

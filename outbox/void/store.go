@@ -101,18 +101,8 @@ func (s store) load(ctx context.Context, labelID uuid.UUID) (*pending, error) {
 	if json.Unmarshal(shipment, &p.request.Shipment) != nil {
 		p.request.Shipment = nil // The void does not depend on it.
 	}
-	p.request.CarrierKey = carrierKey(p.caller, key, refusals)
+	p.request.CarrierKey = query.InstallationOf(p.query.Reference).VoidKey(p.caller, key, refusals)
 	return &p, txn.ReadError("label", err)
-}
-
-// carrierKey returns the key of the void of a caller's order. It has a prefix that no purchase's key
-// can have. A suffix would not do, because callers choose how their keys end. The key changes after a
-// refusal, which a keyed carrier would otherwise replay.
-func carrierKey(caller, key string, refusals int) string {
-	if refusals > 0 {
-		return fmt.Sprintf("carrier::void%d:%s:%s", refusals+1, caller, key)
-	}
-	return "carrier::void:" + caller + ":" + key
 }
 
 var eventTypes = map[string]events.Type{Voided: events.LabelVoided, Refused: events.VoidRefused, InDoubt: events.VoidInDoubt}

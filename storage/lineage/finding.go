@@ -41,6 +41,10 @@ var (
 		text:   "the database lacks a commit that it had acknowledged",
 		remedy: Remedy{Advice: "Commits were lost. Begin a recovery:", Command: begin},
 	}
+	soldAlready = finding{
+		text:   "a carrier has a label for an order that the database has no record of sending",
+		remedy: Remedy{"The database was restored from a backup, or is a copy. If it replaces the original, begin a recovery:", begin, testCopy},
+	}
 	storeAhead = finding{
 		text: StoreAhead,
 		remedy: Remedy{
@@ -101,7 +105,7 @@ func Temporary(reason string) bool { return strings.HasPrefix(reason, awaitingWi
 
 // findingOf returns the finding of a stored reason. One that another release wrote may have none of these texts.
 func findingOf(reason string) finding {
-	for _, f := range []finding{missingCommit, storeAhead, restored, asynchronous, otherDatabase, otherURL, unwitnessed, awaitingWitness} {
+	for _, f := range []finding{missingCommit, soldAlready, storeAhead, restored, asynchronous, otherDatabase, otherURL, unwitnessed, awaitingWitness} {
 		if strings.HasPrefix(reason, f.text) {
 			return f
 		}

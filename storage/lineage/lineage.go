@@ -10,6 +10,8 @@
 //     lacks. It reads the receipt before the COMMIT, so that the read cannot change the outcome.
 //   - Inference waits 18 seconds for processes that may still be running. Otherwise a new worker could buy from a restored
 //     backup before a surviving API has reconnected.
+//   - A restart in place looks the same as a backup that was put back. Unless a witness confirms it, it is accepted and recorded
+//     as unconfirmed. Package recovery then asks the carriers, which are witnesses of every purchase.
 //   - APIs testify and only workers decide, so that an API's role cannot release purchases.
 //   - A declaration does not explain days without a heartbeat, because that looks the same as a restored snapshot.
 //   - The store's marker cannot clear a changed host name, because it does not show which of two equal copies is the
@@ -23,6 +25,7 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/jackc/pgx/v5/pgxpool"
 
 	"waybill/internal/columns"
@@ -86,8 +89,13 @@ func Question(ctx context.Context, db *pgxpool.Pool) (reason string, err error) 
 	return reason, nil
 }
 
+// executor is a pool or a transaction.
+type executor interface {
+	Exec(ctx context.Context, sql string, args ...any) (pgconn.CommandTag, error)
+}
+
 // Raise puts the lineage in question, for evidence from outside the database. An earlier reason stays.
-func Raise(ctx context.Context, db *pgxpool.Pool, reason string) error {
+func Raise(ctx context.Context, db executor, reason string) error {
 	_, err := db.Exec(ctx, `
 		INSERT INTO database_lineage AS l (lost_reason) VALUES ($1)
 		ON CONFLICT (singleton) DO UPDATE SET lost_reason = $1 WHERE l.lost_reason = ''`, reason)

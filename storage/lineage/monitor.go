@@ -134,7 +134,7 @@ func (m *Monitor) Check(ctx context.Context) (reason string, err error) {
 			return err
 		}
 		reason = e.reason()
-		return m.save(ctx, tx, now, reason, beats)
+		return m.save(ctx, tx, e, reason, beats)
 	}}
 	if err = m.Witness.beat(ctx, m.InTx, check); errors.Is(err, errNeedsMarker) {
 		e.marker, askStore = m.askStore(ctx), false
@@ -173,8 +173,8 @@ func lockRecord(ctx context.Context, tx pgx.Tx) (r record, err error) {
 
 // save stores the decision. While there is a reason, the record keeps describing the accepted server, because later
 // evidence is compared with it and a recovery needs the time of its last heartbeat.
-func (m *Monitor) save(ctx context.Context, tx pgx.Tx, now server, reason string, beats int64) error {
-	batch := &pgx.Batch{}
+func (m *Monitor) save(ctx context.Context, tx pgx.Tx, e evidence, reason string, beats int64) error {
+	now, batch := e.now, &pgx.Batch{}
 	batch.Queue(`
 		WITH swept AS (DELETE FROM worker_heartbeats WHERE $2::bigint = 1 AND seen_at < now() - interval '30 days')
 		INSERT INTO worker_heartbeats (worker_id, beats, seen_at) VALUES ($1, $2, now())
@@ -182,6 +182,9 @@ func (m *Monitor) save(ctx context.Context, tx pgx.Tx, now server, reason string
 	if reason != "" {
 		batch.Queue(`UPDATE database_lineage SET lost_reason = $1`, reason)
 	} else {
+		if e.unconfirmed() {
+			queueUnconfirmed(batch, e)
+		}
 		batch.Queue(`
 			WITH swept AS (DELETE FROM lineage_witnesses WHERE $6 AND seen_at < now() - interval '1 day'),
 				started AS (INSERT INTO clean_start DEFAULT VALUES ON CONFLICT DO NOTHING)

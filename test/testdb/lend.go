@@ -222,6 +222,7 @@ func (db *lent) empty(ctx context.Context) error {
 			return nil
 		})
 	}
+	batch.Queue(nameInstallation)
 	if err := db.cleaner.SendBatch(ctx, &batch).Close(); err != nil {
 		return err
 	}

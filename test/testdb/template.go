@@ -72,10 +72,29 @@ func makeTemplate(ctx context.Context, conn *pgx.Conn, server, name string) erro
 	if err := migrations.Migrate(ctx, databaseURL); err != nil {
 		return fmt.Errorf("migrating the template database: %w", err)
 	}
+	if err := setInstallation(ctx, databaseURL); err != nil {
+		return fmt.Errorf("naming the template database: %w", err)
+	}
 	// Nobody may connect any more: a template in use cannot be copied.
 	_, err = conn.Exec(ctx, `ALTER DATABASE `+quote(name)+` ALLOW_CONNECTIONS false IS_TEMPLATE true`)
 	if err != nil {
 		return fmt.Errorf("closing the template database: %w", err)
 	}
 	return nil
+}
+
+// Installation is the name of every migrated test database, so that a test can state its references and carrier keys.
+const Installation = "T0T0T0"
+
+// nameInstallation also makes the name old enough for a test to recover from a backup of any age.
+const nameInstallation = `UPDATE installation SET name = '` + Installation + `', named_at = '-infinity'`
+
+func setInstallation(ctx context.Context, databaseURL string) error {
+	conn, err := pgx.Connect(ctx, databaseURL)
+	if err != nil {
+		return err
+	}
+	defer func() { _ = conn.Close(context.WithoutCancel(ctx)) }()
+	_, err = conn.Exec(ctx, nameInstallation)
+	return err
 }

@@ -28,6 +28,7 @@ type beginRecoveryCommand struct {
 	LostSince time.Time `name:"lost-since" required:"" placeholder:"TIME" help:"Time of the backup, such as 2026-03-01T02:00:00Z. If unsure, give an earlier time."`
 	Why       string    `required:"" placeholder:"TEXT" help:"The reason, such as 'db1 disk failure, restored the 02:00 backup'."`
 
+	Reference   string `placeholder:"REFERENCE" help:"The reference of any earlier label. Needed if there is no backup, so that this new database can find the lost labels."`
 	CheckLabels uint16 `name:"check-labels" default:"10000" placeholder:"N" help:"How many of the backup's latest labels to look up, to find voids that were lost (default ${default}, at most 65535)."`
 }
 
@@ -41,12 +42,18 @@ type endRecoveryCommand struct {
 // Run begins the recovery. Repeating it is refused and changes nothing.
 func (c beginRecoveryCommand) Run(p *command.Process) error {
 	return withRecovery(p, c.Database, func(store recovery.Store) error {
-		err := store.Begin(p.Ctx, recovery.Restore{LostSince: c.LostSince, Actor: c.Actor, Why: reason(p, c.Why), CheckLabels: int(c.CheckLabels)})
-		if err == nil {
-			fmt.Fprintf(p.Stderr, "Recovery has begun: what happened after %s may be lost. Workers may start.\n",
-				c.LostSince.UTC().Format(time.RFC3339))
+		err := store.Begin(p.Ctx, recovery.Restore{
+			LostSince: c.LostSince, Actor: c.Actor, Why: reason(p, c.Why), Reference: c.Reference, CheckLabels: int(c.CheckLabels),
+		})
+		if err != nil {
+			return err
 		}
-		return err
+		fmt.Fprintf(p.Stderr, "Recovery has begun: what happened after %s may be lost. Workers may start.\n", stamp(c.LostSince))
+		// The recovery has begun even if the role may not read its status.
+		if status, err := store.Status(p.Ctx); err == nil {
+			printYoungDatabase(p.Stderr, status)
+		}
+		return nil
 	})
 }
 

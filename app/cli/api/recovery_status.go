@@ -70,6 +70,7 @@ func printRecovery(out io.Writer, s recovery.Status) error {
 	}
 	printProblems(table, s)
 	if s.EndedAt == nil {
+		printYoungDatabase(table, s)
 		printNewOrders(table, s)
 	}
 	if s.Settled() {
@@ -118,6 +119,14 @@ func printProblems(table command.Table, s recovery.Status) {
 	}
 	for _, u := range s.UncheckedVoids {
 		table.Row(u.Carrier, u.Labels, strings.Join(u.Latest, ", "))
+	}
+}
+
+// printYoungDatabase covers a database that has been in use, so that it could be a backup as well as a replacement.
+func printYoungDatabase(out io.Writer, s recovery.Status) {
+	if s.CreatedAt != nil {
+		fmt.Fprintf(out, "\nThis database was created at %s, and cannot find labels from before that. If it replaces an older one,\n"+
+			`run "waybill recovery begin" again, with --reference and a --lost-since that is one second earlier.`+"\n", stamp(*s.CreatedAt))
 	}
 }
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"net/http"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -253,7 +254,7 @@ func (s *story) checkCharges(ctx context.Context, o order) error {
 func (s *story) chargesOf(ctx context.Context, o order) (n int, err error) {
 	charges, err := s.client.charges(ctx)
 	for _, c := range charges {
-		if c.CarrierKey == "carrier:"+caller+":"+o.key {
+		if strings.HasSuffix(c.CarrierKey, ":"+caller+":"+o.key) {
 			n++
 		}
 	}

@@ -45,7 +45,11 @@ type Account struct {
 
 	// Options is a checksum of the adapter's options, or 0.
 	Options int32
-	Caps    carrier.Capabilities
+
+	// Credentials is a digest of the carrier's address and the secret, or 0.
+	Credentials int32
+
+	Caps carrier.Capabilities
 }
 
 // ClaimStatus says whether a claim has a lease and, if not, what its job does next.
@@ -81,6 +85,9 @@ type Claim struct {
 	// These use the process's clock. AskedAt is just before the lease was taken, and GrantedAt just after.
 	// Deadline is never later than the end of the lease in the database.
 	AskedAt, GrantedAt, Deadline time.Time
+
+	// Sender says whose customer the account must be for a miss or a repeat to settle the open call.
+	Sender Sender
 
 	// Restore is empty unless a restore concerns the order.
 	Restore Restore
@@ -205,8 +212,11 @@ func (s *Store) decide(c *Claim, req ClaimRequest, row *Row, plans *plannedSteps
 	case machine.CallStep:
 		c.Order.Generation = c.nextGeneration()
 		plans.attempts = append(plans.attempts, openCall(c, row.LeaseEnd))
-	case machine.PrepareStep, machine.LookupStep, machine.RankStep, machine.IdleStep, machine.MoveStep:
+	case machine.PrepareStep, machine.LookupStep, machine.ProveStep, machine.RankStep, machine.IdleStep, machine.MoveStep:
 		plans.attempts = append(plans.attempts, withoutCall(c))
+	case machine.AskStep:
+		plans.questions.Add(req.IntentID, c.Restore.Ask)
+		fallthrough
 	case machine.WaitStep:
 		c.Wait = c.Plan.Delay
 		return plans.release(c, Postponed)

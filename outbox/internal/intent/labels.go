@@ -39,7 +39,7 @@ func queueLabels(batch *pgx.Batch, results []Result) {
 		columns.Of("currency", "text", func(r *Result) string { return r.Conclusion.Label.Cost.Currency }),
 		columns.Of("label_format", "text", func(r *Result) string { return string(r.Conclusion.Label.Document.Format) }),
 		columns.Of("created_by_key", "text", func(r *Result) string { return r.Lease.Key.Name }),
-		columns.Of("carrier_key", "text", func(r *Result) string { return r.Lease.Key.ForCarrier(r.Order.Generation) }),
+		columns.Of("carrier_key", "text", func(r *Result) string { return r.Order.CarrierKey(r.Lease.Key) }),
 		columns.Of("reference", "text", func(r *Result) string { return r.Order.Reference }),
 		columns.Of("carrier_label_id", "text", func(r *Result) string { return r.Conclusion.Label.ID + r.idSuffix }),
 		columns.Of("learned_by", "text", func(r *Result) string { return r.Conclusion.LearnedBy }),

@@ -10,17 +10,11 @@ import (
 	"waybill/carrier"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/failover"
-	"waybill/outbox/machine"
 	"waybill/outbox/query"
 )
 
 // Key identifies an idempotency key. Each caller has its own keys.
 type Key struct{ Caller, Name string }
-
-// ForCarrier returns the idempotency key that is sent to the carrier.
-func (k Key) ForCarrier(generation int) string {
-	return machine.CarrierKey(k.Caller, k.Name, generation)
-}
 
 // Order is what an intent asks of its current account.
 type Order struct {
@@ -37,7 +31,7 @@ type Order struct {
 	Format   carrier.RequestFormat
 	Shipment carrier.Shipment
 
-	// Generation selects the carrier key; see [Key.ForCarrier].
+	// Generation selects the carrier key; see [Order.CarrierKey].
 	Generation int
 
 	// RemoteID names the shipment that a two-step carrier has prepared, or is empty.
@@ -48,6 +42,11 @@ type Order struct {
 
 	// RequestID and TraceParent identify the HTTP request that submitted the order.
 	RequestID, TraceParent string
+}
+
+// CarrierKey returns the idempotency key that the carrier gets for the order, which its caller has sent under k.
+func (o *Order) CarrierKey(k Key) string {
+	return query.InstallationOf(o.Reference).PurchaseKey(k.Caller, k.Name, o.Generation)
 }
 
 // decode sets Shipment. It fails if the order, or any of its choices, has a field, format or revision of a later release,

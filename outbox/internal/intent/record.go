@@ -60,6 +60,7 @@ func (s *Store) writePlans(ctx context.Context, tx pgx.Tx, claims []*Claim, p *p
 		p.review.QueueCheck(batch)
 	}
 	p.searches.Queue(batch)
+	p.questions.Queue(batch)
 	queueRelease(batch, p.released)
 	queueRefuse(batch, p.refused)
 	queueEvidence(batch, append(assumed, p.evidence...))
@@ -70,6 +71,9 @@ func (s *Store) writePlans(ctx context.Context, tx pgx.Tx, claims []*Claim, p *p
 		return err
 	}
 	if err := jobs.Insert(ctx, tx, s.cfg.River, p.searches.Jobs); err != nil {
+		return err
+	}
+	if err := jobs.Insert(ctx, tx, s.cfg.River, p.questions.Jobs); err != nil {
 		return err
 	}
 	return p.review.Publish(ctx, tx, s.cfg.River)
@@ -92,6 +96,7 @@ func recordAttempts(batch *pgx.Batch, attempts []attempt, continued bool) {
 		columns.Of("call_until", "timestamptz", func(a *attempt) *time.Time { return columns.NullIfZero(a.callUntil) }),
 		columns.Of("account", "text", func(a *attempt) string { return a.Account.Number }),
 		columns.Of("options", "integer", func(a *attempt) int32 { return a.Account.Options }),
+		columns.Of("credentials", "integer", func(a *attempt) int32 { return a.Account.Credentials }),
 		columns.Of("with_key", "boolean", func(a *attempt) bool { return a.withKey() }),
 		columns.Of("generation", "integer", func(a *attempt) int { return a.Order.Generation }),
 		columns.Of("remote_id", "text", func(a *attempt) string { return a.Order.RemoteID }),
@@ -110,6 +115,7 @@ func recordAttempts(batch *pgx.Batch, attempts []attempt, continued bool) {
 			empty_lookups = CASE WHEN t.token IS NULL THEN i.empty_lookups ELSE 0 END,
 			called_account = CASE WHEN t.token IS NULL THEN i.called_account ELSE t.account END,
 			called_options = CASE WHEN t.token IS NULL THEN i.called_options ELSE nullif(t.options, 0) END,
+			called_credentials = CASE WHEN t.token IS NULL THEN i.called_credentials ELSE nullif(t.credentials, 0) END,
 			called_with_key = CASE WHEN t.token IS NULL THEN i.called_with_key ELSE t.with_key END,
 			first_called_at = CASE
 				WHEN t.token IS NULL THEN i.first_called_at

@@ -26,6 +26,9 @@ type Restore struct {
 
 	// Found is [recovery.Standing.Found].
 	Found []string
+
+	// Ask lists the accounts that a [machine.AskStep] asks.
+	Ask []recovery.Account
 }
 
 // queueAssumedCalls records the calls that the claims have assumed, and returns their timeline entries.
@@ -50,7 +53,8 @@ func queueAssumedCalls(batch *pgx.Batch, claims []*Claim) (evidence []evidenceRo
 		UPDATE label_intents AS i
 		SET attempts = i.attempts + `+t.Param(recovery.LostAttempts)+`, calls = i.calls + 1, open_calls = i.open_calls + 1, empty_lookups = 0,
 			recovery_id = t.recovery_id, first_called_at = t.first, last_call_until = t.until,
-			called_account = t.account, called_options = NULL, called_with_key = t.with_key, remote_id = NULL
+			called_account = t.account, called_options = NULL, called_with_key = t.with_key, remote_id = NULL,
+			called_credentials = CASE WHEN i.open_calls > 0 THEN i.called_credentials END
 		FROM `+t.As("t")+`
 		WHERE `+sameIntent+` AND i.finished_at IS NULL
 			AND i.recovery_id IS DISTINCT FROM t.recovery_id`, t.Args()...,
@@ -83,7 +87,7 @@ type Relocation struct {
 func (r *Relocation) queue(batch *pgx.Batch, id uuid.UUID) {
 	batch.Queue(`
 		UPDATE label_intents
-		SET choices = $2, carrier = $3, request = $4, called_account = $5, called_options = NULL, called_with_key = false,
+		SET choices = $2, carrier = $3, request = $4, called_account = $5, called_options = NULL, called_credentials = NULL, called_with_key = false,
 			open_calls = 1, empty_lookups = 0, remote_id = NULL, not_before = NULL, key_generation = key_generation + 1
 		WHERE intent_id = $1 AND open_calls > 0`, id, r.Choices, r.To.Carrier, r.To.Request, r.Account,
 	).Exec(txn.Exactly("moving an assumed call", 1))

@@ -27,8 +27,8 @@ type Row struct {
 	// LeaseEnd is when the current or last lease expires, or zero.
 	LeaseEnd time.Time
 
-	// CalledOptions is the [Account.Options] of the last call, or 0.
-	CalledOptions int32
+	// These are the [Account.Options] and [Account.Credentials] of the last call, or 0.
+	CalledOptions, CalledCredentials int32
 
 	id, leaseToken uuid.UUID
 	callToken      uuid.UUID // the lease under which the last call was recorded
@@ -100,7 +100,7 @@ func queueReadRows(batch *pgx.Batch, ids ...uuid.UUID) map[uuid.UUID]*Row {
 		return selected.ForEach(r, func() error {
 			row := scanned
 			scanned = Row{} // Rows must not share slices or choices.
-			row.Progress.Locating = row.Recovery.Locating && row.Recovery.Restored
+			row.Progress.Locating = row.Recovery.Locating && (row.Recovery.Restored || row.Progress.OpenCalls == 0)
 			row.Progress.Restored = row.Recovery.Restored
 			row.Progress.Superseded, row.Progress.Undecided = row.Recovery.Superseded, row.Recovery.Undecided
 			if choices := row.Order.Choices; choices != nil {
@@ -125,6 +125,7 @@ func (r *Row) columns() columns.List {
 		columns.Read("k.locked_until", columns.ZeroIfNull(&r.LeaseEnd)),
 		columns.Read("i.call_token", (*zeronull.UUID)(&r.callToken)),
 		columns.Read("coalesce(i.called_options, 0)", &r.CalledOptions),
+		columns.Read("coalesce(i.called_credentials, 0)", &r.CalledCredentials),
 		columns.Read("coalesce(i.settled_by, '')", &r.settledBy),
 
 		columns.Read("i.reference", &o.Reference),

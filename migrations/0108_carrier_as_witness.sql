@@ -1,0 +1,17 @@
+-- The latest restart of the server that no witness has confirmed. It may have been a restore, so the orders that were
+-- accepted before ask_until are looked for at the carriers before they are bought.
+CREATE TABLE unconfirmed_restart (
+    singleton  boolean PRIMARY KEY DEFAULT true CHECK (singleton),
+    started_at timestamptz NOT NULL,
+    lost_since timestamptz NOT NULL,
+    ask_until  timestamptz NOT NULL DEFAULT 'infinity'
+);
+
+-- A check without a recovery is such a question.
+ALTER TABLE recovery_checks ALTER COLUMN recovery_id DROP NOT NULL;
+
+-- True if a carrier's label, and not an operator, has begun the recovery.
+ALTER TABLE recoveries ADD COLUMN witnessed boolean NOT NULL DEFAULT false;
+
+-- A digest of the address and the secret with which the latest call was sent.
+ALTER TABLE label_intents ADD COLUMN called_credentials integer;

@@ -1,0 +1,104 @@
+package outbox
+
+import (
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"waybill/carrier"
+	"waybill/outbox/machine"
+	"waybill/outbox/purchase"
+	"waybill/outbox/query"
+)
+
+// useSecret restarts the worker with a secret that reaches the customer whose labels are in the ledger.
+func (r *restoreRig) useSecret(digest int32, customer *ledger) {
+	r.sellers["sim"].ledger = customer
+	r.use(map[string]purchase.Account{"sim": {Carrier: r.sellers["sim"], Timeout: time.Second, Credentials: digest}})
+}
+
+func requireReviewForTheSecret(t *testing.T, got query.Intent) {
+	t.Helper()
+	require.Equal(t, machine.SettledByPerson, got.SettledBy)
+	require.EqualValues(t, machine.SecretChanged, got.Timeline[len(got.Timeline)-1].Reason)
+}
+
+var resolving = map[string]carrier.Capabilities{"Key": keyed, "Lookup": byLookup, "KeyAndLookup": both}
+
+func TestAnotherCustomersSecretProvesNothing(t *testing.T) {
+	t.Parallel()
+	for name, caps := range resolving {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r, other := setupRestore(t, map[string]carrier.Capabilities{"sim": caps}), &ledger{}
+			r.useSecret(1, r.ledger)
+			r.order(submission())
+			r.sellers["sim"].loses = 1
+			id := r.submit(submission())
+			r.round()
+
+			r.useSecret(3, other)
+			r.drain()
+			requireReviewForTheSecret(t, r.intent(id))
+			require.Empty(t, other.labels)
+			require.Zero(t, r.reconsider(), "nothing has changed")
+			require.Equal(t, machine.Purchased, r.order(submission()).State, "new orders do not depend on it")
+
+			r.useSecret(5, r.ledger) // The first customer's new secret.
+			require.Equal(t, 1, r.reconsider())
+			r.drain()
+			require.Equal(t, machine.Purchased, r.intent(id).State)
+			require.Len(t, r.ledger.labels, 2)
+		})
+	}
+}
+
+func TestARotatedSecretNeedsNoPerson(t *testing.T) {
+	t.Parallel()
+	for name, caps := range resolving {
+		for _, charged := range []bool{true, false} {
+			t.Run(name, func(t *testing.T) {
+				t.Parallel()
+				r, otherCaller := setupRestore(t, map[string]carrier.Capabilities{"sim": caps}), submission()
+				r.useSecret(1, r.ledger)
+				otherCaller.CallerID = "returns"
+				r.order(otherCaller)
+				r.sellers["sim"].loses = 1
+				id := r.submit(submission())
+				r.round()
+				if !charged {
+					r.ledger.labels = r.ledger.labels[:1]
+				}
+				r.useSecret(3, r.ledger)
+				r.drain()
+				require.Equal(t, machine.Purchased, r.intent(id).State)
+				r.requireLedger(2, "T1", "T2")
+			})
+		}
+	}
+}
+
+func TestARecoveryChecksTheSecretOfTheBackup(t *testing.T) {
+	t.Parallel()
+	for name, caps := range resolving {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r, lost, other := setupRestore(t, map[string]carrier.Capabilities{"sim": caps}), submission(), &ledger{}
+			r.useSecret(1, r.ledger)
+			r.order(submission())
+			r.backUp()
+			r.order(lost)
+			r.restore()
+			r.useSecret(3, other)
+			requireReviewForTheSecret(t, r.order(lost))
+			require.Empty(t, other.labels)
+
+			r.useSecret(5, r.ledger)
+			require.Equal(t, 1, r.reconsider())
+			require.Equal(t, machine.Purchased, r.order(lost).State)
+			require.Equal(t, machine.Purchased, r.order(submission()).State)
+			r.requireLedger(3, "T1", "T2", "T3")
+		})
+	}
+}

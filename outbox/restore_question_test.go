@@ -1,0 +1,264 @@
+package outbox
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"github.com/stretchr/testify/require"
+
+	"waybill/carrier"
+	"waybill/outbox/accept"
+	"waybill/outbox/machine"
+	"waybill/outbox/query"
+	"waybill/outbox/recovery"
+	"waybill/storage/lineage"
+)
+
+var (
+	reprinting = carrier.Capabilities{Search: &carrier.Search{Reprints: true}}
+
+	// askable has every way in which an account can show a label.
+	askable = map[string]carrier.Capabilities{
+		"Lookup": byLookup, "KeyAndLookup": both, "Search": reprinting,
+		"LookupByKey": {Key: keyed.Key, Lookup: &carrier.Lookup{Lag: time.Second, ByKey: true}, Search: reprinting.Search},
+	}
+)
+
+// restart records a restart that no witness has confirmed.
+func (r *restoreRig) restart() {
+	r.t.Helper()
+	r.exec(`DELETE FROM unconfirmed_restart`)
+	r.exec(`INSERT INTO unconfirmed_restart (started_at, lost_since) VALUES (clock_timestamp(), now() - interval '1 hour')`)
+}
+
+// questions counts the lookups and searches at all accounts.
+func (r *restoreRig) questions() (n int) {
+	for _, s := range r.sellers {
+		n += s.finds
+	}
+	return n
+}
+
+func (r *restoreRig) lostReason() string {
+	r.t.Helper()
+	reason, err := recoveries(r.box).Question(r.t.Context())
+	require.NoError(r.t, err)
+	return reason
+}
+
+func TestACarrierRevealsARestoreThatNobodyHasNoticed(t *testing.T) {
+	t.Parallel()
+	for name, caps := range askable {
+		for history, order := range map[string]func(r *restoreRig, s accept.Submission) accept.Submission{
+			"Waiting": func(r *restoreRig, s accept.Submission) accept.Submission {
+				r.submit(s)
+				r.backUp()
+				r.drain()
+				return s
+			},
+			"Repeated": func(r *restoreRig, s accept.Submission) accept.Submission {
+				r.backUp()
+				r.order(s)
+				return s
+			},
+			"BoughtAtItsAlternative": func(r *restoreRig, s accept.Submission) accept.Submission {
+				s = version(s, 1, "b", "sim")
+				r.backUp()
+				r.refuse(s, 1)
+				r.order(s)
+				clear(r.ledger.refused)
+				return s
+			},
+			"BoughtAtAnEarlierDefault": func(r *restoreRig, s accept.Submission) accept.Submission {
+				r.backUp()
+				r.order(version(s, 1, "sim"))
+				return version(s, 1, "b")
+			},
+		} {
+			t.Run(name+"/"+history, func(t *testing.T) {
+				t.Parallel()
+				r := setupRestore(t, map[string]carrier.Capabilities{"sim": caps})
+				r.search()
+				s := order(r, submission())
+				r.putBack()
+				r.restart()
+
+				got := r.order(s)
+				require.Equal(t, []any{machine.Purchased, "sim"}, []any{got.State, got.Carrier})
+				r.requireLedger(1, "T1")
+				require.Contains(t, lineage.RemedyFor(r.lostReason()).Command, "recovery begin --lost-since 2")
+				_, err := recoveries(r.box).Status(t.Context())
+				require.ErrorIs(t, err, recovery.ErrNone, "the operator still has to begin one")
+
+				r.begin()
+				r.drain()
+				require.Empty(t, r.lostReason())
+			})
+		}
+	}
+}
+
+func TestNothingIsBoughtBetweenAMatchAndItsReport(t *testing.T) {
+	t.Parallel()
+	r, lost := setupRestore(t, nil), submission()
+	r.backUp()
+	r.order(lost)
+	r.putBack()
+	r.restart()
+	id := r.submit(lost)
+	for r.count(`SELECT count(*) FROM recoveries`) == 0 {
+		require.True(t, r.round())
+	}
+	r.exec(`UPDATE unconfirmed_restart SET ask_until = now()`)
+	requireSnooze(t, r.work(r.submit(submission())))
+	require.Len(t, r.ledger.labels, 1)
+
+	// The report does not wait for a label that cannot be fetched.
+	require.Equal(t, machine.Pending, r.intent(id).State)
+	r.exec(`UPDATE recoveries SET began_at = began_at - interval '11 seconds'`)
+	r.must(r.box.AdvanceRecovery(t.Context()))
+	require.NotEmpty(t, r.lostReason())
+}
+
+func TestAMatchThatCannotBePrintedNeedsReview(t *testing.T) {
+	t.Parallel()
+	r, s := setupRestore(t, map[string]carrier.Capabilities{"sim": {Search: &carrier.Search{Replace: true}}}), submission()
+	r.search("sim")
+	r.backUp()
+	r.order(s)
+	r.putBack()
+	r.restart()
+	require.Equal(t, machine.SettledByPerson, r.order(s).SettledBy)
+	require.Equal(t, []string{"T1"}, r.ledger.live(), "it may be on a parcel")
+	require.Len(t, r.ledger.labels, 1)
+	require.NotEmpty(t, r.lostReason())
+}
+
+func TestAfterAHarmlessRestartOrdersSell(t *testing.T) {
+	t.Parallel()
+	for name, caps := range askable {
+		for response, err := range map[string]error{"Miss": nil, "Refusal": carrier.ErrSearchRefused, "Outage": errors.New("503")} {
+			t.Run(name+"/"+response, func(t *testing.T) {
+				t.Parallel()
+				r := setupRestore(t, map[string]carrier.Capabilities{"sim": caps})
+				r.search()
+				r.sellers["sim"].findErr = err
+				require.Equal(t, machine.Purchased, r.order(submission()).State)
+				require.Zero(t, r.questions(), "in ordinary running")
+
+				waiting := r.submit(submission())
+				r.restart()
+				require.Equal(t, machine.Purchased, r.order(submission()).State)
+				require.Equal(t, machine.Purchased, r.intent(waiting).State)
+				require.Equal(t, 4, r.questions(), "two orders ask two accounts once")
+				require.Empty(t, r.lostReason())
+				require.Zero(t, r.count(`SELECT count(*) FROM recovery_checks`))
+			})
+		}
+	}
+}
+
+func TestALateResponseToAQuestionRevealsNothing(t *testing.T) {
+	t.Parallel()
+	r := setupRestore(t, nil)
+	r.restart()
+	id := r.submit(submission())
+	requireSnooze(t, r.work(id))
+	// The order stops waiting and buys its label while the question is on its way.
+	r.sellers["sim"].beforeFind = func() {
+		r.exec(`UPDATE recovery_checks SET expires_at = now()`)
+		require.NoError(t, r.work(id))
+	}
+	r.drain()
+	r.requireLedger(1, "T1")
+	require.Positive(t, r.sellers["sim"].finds)
+	require.Empty(t, r.lostReason())
+}
+
+func TestQuestionsEndAfterEnoughOrders(t *testing.T) {
+	t.Parallel()
+	r := setupRestore(t, nil)
+	r.restart()
+	asking := func(orders int) bool {
+		for range orders {
+			r.accept(submission())
+		}
+		r.must(r.box.AdvanceRecovery(t.Context()))
+		return r.count(`SELECT count(*) FROM unconfirmed_restart WHERE ask_until > now()`) == 1
+	}
+	require.True(t, asking(199))
+	require.False(t, asking(1))
+	require.NoError(t, r.work(r.submit(submission())))
+	require.Len(t, r.ledger.labels, 1)
+}
+
+func TestARecoveryAsksEveryAccount(t *testing.T) {
+	t.Parallel()
+	for name, caps := range askable {
+		for _, declaredEarly := range []bool{false, true} {
+			t.Run(name, func(t *testing.T) {
+				t.Parallel()
+				r, first := setupRestore(t, map[string]carrier.Capabilities{"sim": caps}), submission()
+				r.search()
+				r.backUp()
+				r.order(version(first, 1, "sim"))
+				r.restore()
+				if declaredEarly {
+					require.NoError(t, recoveries(r.box).DeclareRepeated(t.Context(), recovery.Repeated{AllCallers: true, Actor: "ops", Why: "a test"}))
+				}
+				got := r.order(version(first, 1, "b")) // The default account has changed.
+				require.Equal(t, []any{machine.Purchased, "sim"}, []any{got.State, got.Carrier})
+				r.requireLedger(1, "T1")
+
+				r.sellers["sim"].findErr = carrier.ErrSearchRefused
+				require.Equal(t, machine.Purchased, r.order(version(submission(), 1, "b")).State, "a new order")
+				require.Empty(t, r.lostReason(), "the operator knows of the loss")
+			})
+		}
+	}
+}
+
+func TestANewDatabaseAdoptsTheLostInstallationsName(t *testing.T) {
+	t.Parallel()
+	for _, lostName := range []query.Installation{"", "7K2M9Q"} {
+		t.Run(string(lostName), func(t *testing.T) {
+			t.Parallel()
+			r, early, late := setupRestore(t, map[string]carrier.Capabilities{"sim": keyed}), submission(), version(submission(), 1, "b")
+			r.exec(`UPDATE installation SET name = $1`, lostName)
+			r.backUp()
+			reference := r.order(early).Reference
+			r.order(late)
+			r.putBack()
+			r.exec(`UPDATE installation SET name = 'NEW123', named_at = now()`)
+			r.submit(early)
+			begin := func(reference string) error {
+				return recoveries(r.box).Begin(t.Context(), recovery.Restore{LostSince: r.savedAt, Actor: "ops", Why: "a test", Reference: reference})
+			}
+			require.ErrorIs(t, begin(""), recovery.ErrNeedsReference)
+			require.ErrorIs(t, begin("T1"), recovery.ErrNotAReference)
+			require.ErrorIs(t, begin("WBY8"+query.Installation("7K2M9Q").Reference(early.Parcel)[4:]), recovery.ErrNotAReference)
+
+			require.NoError(t, begin(reference))
+			require.Nil(t, r.status().CreatedAt)
+			require.Equal(t, machine.Purchased, r.order(early).State)
+			require.Equal(t, machine.Purchased, r.order(late).State)
+			r.requireLedger(2, "T1", "T2")
+		})
+	}
+}
+
+func TestABackupKeepsItsName(t *testing.T) {
+	t.Parallel()
+	r, s := setupRestore(t, nil), submission()
+	r.order(s)
+	begin := func(ago time.Duration, reference string) error {
+		return recoveries(r.box).Begin(t.Context(), recovery.Restore{LostSince: time.Now().Add(-ago), Actor: "ops", Why: "a test", Reference: reference})
+	}
+	require.ErrorIs(t, begin(time.Hour, query.Installation("").Reference(s.Parcel)), recovery.ErrOtherName)
+	require.NoError(t, begin(time.Hour, referenceOf(s)))
+
+	r.exec(`UPDATE installation SET named_at = now(), adopted = false`)
+	require.NoError(t, begin(2*time.Hour, ""), "an operator who is unsure gives an earlier time")
+	require.NotNil(t, r.status().CreatedAt)
+}
