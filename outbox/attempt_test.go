@@ -222,15 +222,15 @@ func TestUnknownOutcome(t *testing.T) {
 			requireSnooze(t, b.work(id))
 		}
 		require.Equal(t, 1, b.carrier.finds)
-		// A quiet period, looked into at its begin, in its middle and at its end: only the last look-up
-		// allows another call, which follows at once.
-		half := unhurried.QuietPeriod() / 2
-		b.age(id, half)
-		requireSnooze(t, b.work(id))
+		// Five lookups span the quiet period. Only the sixth allows another call, which follows at once.
+		for range 4 {
+			b.age(id, unhurried.QuietPeriod()/4)
+			requireSnooze(t, b.work(id))
+		}
 		require.Equal(t, 1, b.carrier.callCount())
-		b.age(id, half)
+		b.age(id, unhurried.QuietPeriod()/4)
 		require.NoError(t, b.work(id))
-		require.Equal(t, 3, b.carrier.finds)
+		require.Equal(t, 6, b.carrier.finds)
 		require.Equal(t, machine.Purchased, b.row(id).State)
 		require.Equal(t, 2, b.carrier.callCount())
 		require.Equal(t, 0, b.row(id).OpenCalls)
@@ -598,7 +598,7 @@ func TestLostLease(t *testing.T) {
 		theirs := mine
 		theirs.Lease.Token, theirs.LabelID = uuid.New(), uuid.New()
 		theirs.Conclusion = machine.Conclusion{State: machine.Rejected, Reason: machine.RefusedPermanently, Closes: machine.AllCalls}
-		b.exec(`SET LOCAL waybill.worker_schema = 98; UPDATE idempotency_keys SET lease_token = '` + theirs.Lease.Token.String() + `'`)
+		b.exec(`SET LOCAL waybill.worker_schema = 104; UPDATE idempotency_keys SET lease_token = '` + theirs.Lease.Token.String() + `'`)
 		for _, offer := range []struct {
 			item intent.Result
 			want intent.Completion

@@ -32,7 +32,7 @@ func TestLookupByKey(t *testing.T) {
 		b := setup(t, lookupByKey())
 		b.carrier.will(neverSold())
 		_, id := b.accepted()
-		for range 2 {
+		for range 5 {
 			require.Error(t, b.work(id))
 			require.Error(t, b.work(id))
 			require.Equal(t, 1, b.carrier.callCount())

@@ -18,10 +18,10 @@ func (r *restoreRig) useSecret(digest int32, customer *ledger) {
 	r.use(map[string]purchase.Account{"sim": {Carrier: r.sellers["sim"], Timeout: time.Second, Credentials: digest}})
 }
 
-func requireReviewForTheSecret(t *testing.T, got query.Intent) {
-	t.Helper()
-	require.Equal(t, machine.SettledByPerson, got.SettledBy)
-	require.EqualValues(t, machine.SecretChanged, got.Timeline[len(got.Timeline)-1].Reason)
+func (r *restoreRig) requireReviewForTheSecret(got query.Intent) {
+	r.t.Helper()
+	require.Equal(r.t, machine.SettledByPerson, got.SettledBy)
+	require.Equal(r.t, 1, r.count(`SELECT count(*) FROM carrier_calls WHERE intent_id = $1 AND reason = 'secret_changed'`, got.ID))
 }
 
 var resolving = map[string]carrier.Capabilities{"Key": keyed, "Lookup": byLookup, "KeyAndLookup": both}
@@ -31,7 +31,7 @@ func TestAnotherCustomersSecretProvesNothing(t *testing.T) {
 	for name, caps := range resolving {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			r, other := setupRestore(t, map[string]carrier.Capabilities{"sim": caps}), &ledger{}
+			r, other := setupRestore(t, map[string]carrier.Capabilities{"sim": caps}), &ledger{labels: []*sale{{}, {}}}
 			r.useSecret(1, r.ledger)
 			r.order(submission())
 			r.sellers["sim"].loses = 1
@@ -40,8 +40,8 @@ func TestAnotherCustomersSecretProvesNothing(t *testing.T) {
 
 			r.useSecret(3, other)
 			r.drain()
-			requireReviewForTheSecret(t, r.intent(id))
-			require.Empty(t, other.labels)
+			r.requireReviewForTheSecret(r.intent(id))
+			require.Len(t, other.labels, 2, "only its own earlier labels")
 			require.Zero(t, r.reconsider(), "nothing has changed")
 			require.Equal(t, machine.Purchased, r.order(submission()).State, "new orders do not depend on it")
 
@@ -91,7 +91,7 @@ func TestARecoveryChecksTheSecretOfTheBackup(t *testing.T) {
 			r.order(lost)
 			r.restore()
 			r.useSecret(3, other)
-			requireReviewForTheSecret(t, r.order(lost))
+			r.requireReviewForTheSecret(r.order(lost))
 			require.Empty(t, other.labels)
 
 			r.useSecret(5, r.ledger)

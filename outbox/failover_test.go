@@ -129,7 +129,7 @@ func TestQuoteChecksThePriceLimitDuringARecovery(t *testing.T) {
 	s.Fallbacks, s.Shipment.MaxCostCents = nil, new(int64(899))
 	b.recover(b.clock())
 	id := b.accept(s).IntentID
-	for range 4 {
+	for range 7 {
 		_ = b.work(id) // It fails until the lookups have proved that no label exists.
 		b.exec(`UPDATE label_intents SET last_call_until = last_call_until - interval '1 day', last_lookup_at = last_lookup_at - interval '1 day'`)
 	}

@@ -106,7 +106,7 @@ func TestALeaseAlwaysEnds(t *testing.T) {
 	b := setup(t, keyed)
 	_, id := b.accepted()
 	for _, broken := range []string{
-		`SET LOCAL waybill.worker_schema = 98; UPDATE idempotency_keys SET lease_token = gen_random_uuid()`,
+		`SET LOCAL waybill.worker_schema = 104; UPDATE idempotency_keys SET lease_token = gen_random_uuid()`,
 		`UPDATE idempotency_keys SET locked_until = now()`,
 	} {
 		_, err := b.db.Exec(t.Context(), broken)
@@ -115,7 +115,7 @@ func TestALeaseAlwaysEnds(t *testing.T) {
 		require.Equal(t, "idempotency_keys_lease", refused.ConstraintName)
 	}
 	// Taken with nothing left of it: over at once.
-	b.exec(`SET LOCAL waybill.worker_schema = 98; UPDATE idempotency_keys SET lease_token = gen_random_uuid(), locked_until = clock_timestamp()`)
+	b.exec(`SET LOCAL waybill.worker_schema = 104; UPDATE idempotency_keys SET lease_token = gen_random_uuid(), locked_until = clock_timestamp()`)
 	require.NoError(t, b.work(id))
 	require.Equal(t, machine.Purchased, b.row(id).State)
 }

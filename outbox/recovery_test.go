@@ -107,14 +107,14 @@ func TestRecovery(t *testing.T) {
 		b.recover(b.clock())
 		require.Error(t, b.work(id)) // it looks, and comes back
 		require.Zero(t, b.carrier.callCount())
-		for range 3 {
+		for range 6 {
 			b.exec(`UPDATE label_intents SET last_call_until = last_call_until - interval '1 day',
 				last_lookup_at = last_lookup_at - interval '1 day'`)
 			_ = b.work(id) // what it says of the pause is not the matter here
 		}
 		require.Equal(t, machine.Purchased, b.row(id).State)
 		require.Equal(t, 1, b.carrier.charges())
-		require.GreaterOrEqual(t, b.carrier.finds, 3)
+		require.GreaterOrEqual(t, b.carrier.finds, 6)
 	})
 
 	t.Run("BlindIsLeftToAPersonOnce", func(t *testing.T) {

@@ -23,7 +23,7 @@ func (b *testBundle) runWorker(account string) {
 	b.t.Helper()
 	b.exec(`
 		INSERT INTO processes (process_id, program, version, host, accounts, defaults, document_store, webhook_networks, release, seen_at)
-		VALUES (gen_random_uuid(), 'worker', '', '', jsonb_build_object($1::text, '{}'::jsonb), '', '', '{}', '0.8.0', now() + interval '1 hour')`, account)
+		VALUES (gen_random_uuid(), 'worker', '', '', jsonb_build_object($1::text, '{}'::jsonb), '', '', '{}', '0.9.0', now() + interval '1 hour')`, account)
 }
 
 // withoutSim returns another worker on the database, which has only the account "spare".

@@ -91,7 +91,7 @@ func TestACarrierRevealsARestoreThatNobodyHasNoticed(t *testing.T) {
 				_, err := recoveries(r.box).Status(t.Context())
 				require.ErrorIs(t, err, recovery.ErrNone, "the operator still has to begin one")
 
-				r.begin()
+				r.beginRecovery()
 				r.drain()
 				require.Empty(t, r.lostReason())
 			})
@@ -230,7 +230,7 @@ func TestANewDatabaseAdoptsTheLostInstallationsName(t *testing.T) {
 			reference := r.order(early).Reference
 			r.order(late)
 			r.putBack()
-			r.exec(`UPDATE installation SET name = 'NEW123', named_at = now()`)
+			r.exec(`UPDATE installation SET name = 'A0A0A0', named_at = now()`)
 			r.submit(early)
 			begin := func(reference string) error {
 				return recoveries(r.box).Begin(t.Context(), recovery.Restore{LostSince: r.savedAt, Actor: "ops", Why: "a test", Reference: reference})

@@ -224,7 +224,7 @@ func (r *restoreRig) backUp() {
 func (r *restoreRig) restore() {
 	r.t.Helper()
 	r.putBack()
-	r.begin()
+	r.beginRecovery()
 }
 
 // putBack returns to the backup.
@@ -241,7 +241,7 @@ func (r *restoreRig) putBack() {
 	}))
 }
 
-func (r *restoreRig) begin() {
+func (r *restoreRig) beginRecovery() {
 	r.t.Helper()
 	require.NoError(r.t, recoveries(r.box).Begin(r.t.Context(), recovery.Restore{LostSince: r.savedAt, Actor: "ops", Why: "a test", CheckLabels: 100}))
 }

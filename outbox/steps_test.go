@@ -156,7 +156,7 @@ func TestTwoSteps(t *testing.T) {
 		for b.row(id).State != machine.Purchased {
 			requireSnooze(t, b.work(id))
 			b.age(id, byLookup.Lookup.QuietPeriod())
-			if b.row(id).EmptyLookups == 2 {
+			if b.row(id).EmptyLookups == 5 {
 				require.NoError(t, b.work(id))
 			}
 		}

@@ -32,7 +32,7 @@ func TestCheckNetwork(t *testing.T) {
 			for _, networks := range tt.workers {
 				w.exec(`
 					INSERT INTO processes (process_id, program, version, host, accounts, defaults, document_store, webhook_networks, release)
-					VALUES (gen_random_uuid(), 'worker', '', '', '{}', '', '', $1::text::inet[], '0.8.0')`, networks)
+					VALUES (gen_random_uuid(), 'worker', '', '', '{}', '', '', $1::text::inet[], '0.9.0')`, networks)
 			}
 			err := w.endpoints.CheckNetwork(t.Context(), tt.url)
 			require.ErrorIs(t, err, tt.want)

@@ -35,7 +35,7 @@ func (f *fixture) addWorker() {
 	f.t.Helper()
 	f.exec(`
 		INSERT INTO processes (process_id, program, version, host, accounts, defaults, document_store, webhook_networks, release)
-		VALUES (gen_random_uuid(), 'worker', '', '', '{}', '', '', '{}', '0.8.0')`)
+		VALUES (gen_random_uuid(), 'worker', '', '', '{}', '', '', '{}', '0.9.0')`)
 }
 
 func TestCreateAndRevokeKey(t *testing.T) {

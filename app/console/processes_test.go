@@ -14,8 +14,8 @@ func TestOverviewShowsConfigurationProblems(t *testing.T) {
 	v.doubtful("1", "")
 	v.exec(`
 		INSERT INTO processes (process_id, program, version, host, accounts, defaults, document_store, webhook_networks, release) VALUES
-			(gen_random_uuid(), 'api', 'v2', 'one', '{"sim": {"name": "sim", "settings": "x"}}', '', '', NULL, '0.8.0'),
-			(gen_random_uuid(), 'worker', 'v2', 'two', '{}', '', 'http://127.0.0.1/bucket', '{}', '0.8.0');
+			(gen_random_uuid(), 'api', 'v2', 'one', '{"sim": {"name": "sim", "settings": "x"}}', '', '', NULL, '0.9.0'),
+			(gen_random_uuid(), 'worker', 'v2', 'two', '{}', '', 'http://127.0.0.1/bucket', '{}', '0.9.0');
 		INSERT INTO processes (process_id, program, version, host, accounts, defaults, document_store) VALUES (gen_random_uuid(), 'worker', '', 'old', '{"old": {}}', '', '');
 		INSERT INTO unserved_accounts (carrier, removed) VALUES ('sim', true)`)
 	page := v.get("/").body

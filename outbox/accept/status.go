@@ -110,7 +110,10 @@ var (
 	statusByKey    = statusSQL(`unnest($1::text[], $2::text[]) WITH ORDINALITY AS t (caller_id, idem_key, n)`, `i.caller_id = t.caller_id AND i.idem_key = t.idem_key`, keyIsPurged)
 	statusByParcel = statusSQL(
 		`unnest($1::bigint[], $2::bigint[], $3::text[], $4::text[], $5::integer[], $6::integer[]) AS t (n, order_id, order_text, shop, parcel_no, label_version)`,
-		query.SameParcel("i", "t")+` AND i.label_version = t.label_version`, `true`)
+		`i.intent_id = coalesce(
+			(SELECT intent_id FROM label_intents WHERE (order_id, parcel_no, label_version) = (t.order_id, t.parcel_no, t.label_version)),
+			(SELECT intent_id FROM label_intents WHERE (order_text, shop, parcel_no, label_version) = (t.order_text, t.shop, t.parcel_no, t.label_version))
+		)`, `true`)
 	statusByID = statusSQL(`unnest($1::uuid[]) WITH ORDINALITY AS t (intent_id, n)`, `i.intent_id = t.intent_id`, keyIsPurged)
 )
 

@@ -298,7 +298,7 @@ func TestConcludeEmptyLookup(t *testing.T) {
 		"first look":                         {before(0, 0), end{InDoubt, SettledByLookup, LookupFoundNone, 0, Later}},
 		"enough looks, not enough time":      {before(9, 2999*time.Millisecond), end{InDoubt, SettledByLookup, LookupFoundNone, 0, Later}},
 		"enough time, not enough looks":      {before(1, time.Hour), end{InDoubt, SettledByLookup, LookupFoundNone, 0, Later}},
-		"the look that sees the end":         {before(2, 3*time.Second), end{InDoubt, SettledByLookup, QuietPeriodOver, 0, Later}},
+		"the look that sees the end":         {before(5, 3*time.Second), end{InDoubt, SettledByLookup, QuietPeriodOver, 0, Later}},
 		"the end, but the calls are spent":   {spent, end{Failed, "", AttemptsSpent, AllCalls, Stop}},
 		"the last chargeable call":           {last, end{Failed, "", ChargeableCallsSpent, AllCalls, Stop}},
 		"the last call of a cancelled order": {cancelled, end{Rejected, "", Withdrawn, AllCalls, Stop}},

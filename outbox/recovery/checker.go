@@ -13,6 +13,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/columns"
+	"waybill/internal/fault"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/failover"
 	"waybill/outbox/internal/labeljob"
@@ -93,9 +94,13 @@ func (w *Checker) Work(ctx context.Context, job *river.Job[jobs.CheckLabel]) err
 	case c.left <= 0:
 		return w.save(ctx, c, unknown, nil)
 	}
+	patience := min(c.left, labeljob.Recheck)
+	if c.question {
+		patience = c.left - (questionExpiry - questionPatience)
+	}
 	ctx, permit, err := w.cfg.Permit(ctx, labeljob.Request{
 		Job: job.JobRow, Resumed: job.Args.Resumed, Kind: job.Args.Kind(), ID: c.id, Carrier: c.carrier, Account: c.account,
-		Class: c.class(), Caller: c.caller, Since: c.dueAt, Patience: min(c.left, labeljob.Recheck),
+		Class: c.class(), Caller: c.caller, Since: c.dueAt, Patience: patience,
 	})
 	if errors.Is(err, labeljob.ErrBusy) {
 		return w.save(ctx, c, unknown, nil)
@@ -103,7 +108,10 @@ func (w *Checker) Work(ctx context.Context, job *river.Job[jobs.CheckLabel]) err
 	if err != nil {
 		return err
 	}
-	calling, cancel := context.WithTimeout(ctx, min(permit.Timeout, c.left))
+	if err := fault.Point(ctx, "check", "before_send"); err != nil {
+		return err
+	}
+	calling, cancel := context.WithTimeout(ctx, min(permit.Timeout, max(patience, lateTimeout)))
 	defer cancel()
 	miss, find := foundNone, permit.Carrier.Find
 	if Searches(permit.Carrier) {
@@ -199,6 +207,9 @@ func (w *Checker) save(ctx context.Context, c *openCheck, result string, found [
 			if err := recoverMatch(ctx, tx, c.id); err != nil {
 				return err
 			}
+		}
+		if err := fault.Point(ctx, "check", "result_written"); err != nil {
+			return err
 		}
 		return void.Adopt(ctx, tx, w.river, c.carrier, voided)
 	})

@@ -13,8 +13,13 @@ import (
 )
 
 const (
-	// questionPatience is how long an order waits for an account that does not respond to its question.
+	// questionPatience is how long a question waits for its account. One that no worker could take up in that time is still sent,
+	// with lateTimeout.
 	questionPatience = 15 * time.Second
+	lateTimeout      = 2 * time.Second
+
+	// questionExpiry is when an order stops waiting in any case. It leaves time to revive the job of a worker that has died.
+	questionExpiry = 10 * time.Minute
 
 	// ordersToAskAbout is how many new orders are asked about after a restart, besides those that were waiting.
 	// One match stops all purchases, and callers repeat their lost orders early.
@@ -78,7 +83,7 @@ func (q *Questions) Queue(batch *pgx.Batch) {
 		columns.Of("account", "text", func(q *question) string { return q.account.Number }))
 	batch.Queue(`
 		INSERT INTO recovery_checks (`+t.Names()+`, label_version, reference, due_at, expires_at, brief)
-		SELECT t.*, i.label_version, i.reference, now(), now() + `+t.Param(questionPatience)+`::interval, true
+		SELECT t.*, i.label_version, i.reference, now(), now() + `+t.Param(questionExpiry)+`::interval, true
 		FROM `+t.As("t")+`
 		CROSS JOIN LATERAL (SELECT * FROM label_intents AS i WHERE i.intent_id = t.intent_id LIMIT 1) AS i`, t.Args()...)
 }

@@ -26,7 +26,7 @@ func testFingerprintsWithOptions(t *testing.T, released string) {
 // compareFingerprints sends the same random orders to both builds, and compares fingerprints and references.
 func compareFingerprints(t *testing.T, released string, draw func(*rand.Rand) map[string]any) {
 	carriers := stack.StartSimulator(t, stack.SimKind).CarriersFile
-	old, fresh := newInstallation(t, released, carriers), newInstallation(t, stack.Current, carriers)
+	old, fresh := newInstallation(t, released, carriers), newUpgraded(t, released, carriers)
 	old.Start("api", "serve")
 	fresh.Start("api", "serve")
 	random := rand.New(rand.NewPCG(1, 2))

@@ -17,6 +17,14 @@ func newInstallation(t *testing.T, tree, carriersFile string, env ...string) *in
 	return &installation{stack.New(t, testdb.Empty(t), tree, carriersFile, env...)}
 }
 
+// newUpgraded returns an installation of this build on a release's database. Its references are those of the release.
+func newUpgraded(t *testing.T, released, carriersFile string) *installation {
+	t.Helper()
+	s := newInstallation(t, released, carriersFile)
+	s.migrate()
+	return s
+}
+
 // migrate migrates the database with this build, and uses its programs from then on. The previous release's services keep running.
 // Those of an older release are stopped first, and the migration waits for their leases to end.
 func (s *installation) migrate() {

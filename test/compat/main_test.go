@@ -122,6 +122,7 @@ func TestReleases(t *testing.T) {
 		}
 		if isPrevious(t, released) {
 			run("NightlyRunAfterRollback", testNightlyRunAfterRollback)
+			run("WorkerGetsNoLeaseInANewDatabase", testWorkerGetsNoLeaseInANewDatabase)
 			run("WorkerUsesNoSkippedAlternative", testWorkerUsesNoSkippedAlternative)
 		}
 	}

@@ -78,6 +78,21 @@ func testGateStopsAForgottenWorker(t *testing.T, released string) {
 	s.requireBoughtOnce(sim)
 }
 
+// testWorkerGetsNoLeaseInANewDatabase runs the release's worker on a database that this build has created. That worker would
+// leave the installation's name out of its carrier keys.
+func testWorkerGetsNoLeaseInANewDatabase(t *testing.T, released string) {
+	sim, o := stack.StartSimulator(t, stack.SimKind), stack.SimKind.Order(1)
+	s := newInstallation(t, stack.Current, sim.CarriersFile)
+	s.Restart(released)
+	require.Equal(t, http.StatusAccepted, s.Post(o).Status)
+	s.AwaitWaiting(o, "worker_outdated")
+	require.Empty(t, sim.TakeCalls())
+
+	s.Restart(stack.Current)
+	s.Finish(o, http.StatusCreated)
+	s.requireBoughtOnce(sim)
+}
+
 // TestUpgradesUnderPublication migrates each release's database while a publication has all of its tables. Postgres then refuses
 // to update or delete in a table without a replica identity.
 func TestUpgradesUnderPublication(t *testing.T) {

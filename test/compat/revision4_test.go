@@ -91,7 +91,7 @@ func testLostOrderWithALongCompany(t *testing.T, released string) {
 	lost.Stop()
 	sent := keyedPurchases(sim, "12 Elm Street")
 
-	s := newInstallation(t, stack.Current, sim.CarriersFile)
+	s := newUpgraded(t, released, sim.CarriersFile)
 	s.ShortenLease()
 	s.Run(0, "api", "recovery", "begin", "--actor=ann", "--why=restore", "--lost-since", lostSince)
 	s.Start("api", "serve")

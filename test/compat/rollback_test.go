@@ -19,7 +19,8 @@ import (
 // testNightlyRunAfterRollback follows "Roll back" in upgrading.md, with the files that this build's init writes, the
 // rules that the manual shows, and no allowance.
 func testNightlyRunAfterRollback(t *testing.T, released string) {
-	b, dir := newReviewedBooks(t, stack.Current), t.TempDir()
+	b, dir := newReviewedBooks(t, released), t.TempDir()
+	b.migrate()
 	b.Run(0, "waybill", "init", dir)
 	b.folder, b.config = filepath.Join(dir, "invoices"), filepath.Join(dir, "reconcile.yaml")
 	example := regexp.MustCompile("(?s)```yaml\n(carriers:.*?)```").FindStringSubmatch(testfile.Read(t, "../../docs/finance/reconcile.md"))[1]

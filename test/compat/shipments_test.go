@@ -71,7 +71,7 @@ func testPendingPayerStaysWithItsCarrier(t *testing.T, released string) {
 // of account, but never at a choice that the API has skipped.
 func testWorkerUsesNoSkippedAlternative(t *testing.T, released string) {
 	sim := stack.StartSimulator(t, stack.SimKind)
-	s := newInstallation(t, stack.Current, testfile.Temp(t, "carriers.yaml", allKindsYAML(sim)))
+	s := newUpgraded(t, released, testfile.Temp(t, "carriers.yaml", allKindsYAML(sim)))
 	s.Start("api", "serve")
 	s.Tree = released
 	s.Start("worker")
@@ -107,7 +107,7 @@ func testLostOrderWithASkippedAlternative(t *testing.T, released string) {
 	lost.Finish(orderAt(1, "fedex", "FEDEX_GROUND"), http.StatusCreated)
 	lost.Stop()
 
-	s := newInstallation(t, stack.Current, carriers)
+	s := newUpgraded(t, released, carriers)
 	s.ShortenLease()
 	s.Run(0, "api", "recovery", "begin", "--actor=ann", "--why=restore", "--lost-since", lostSince)
 	s.Start("api", "serve")

@@ -164,6 +164,7 @@ var sharedTables = []string{
 	"river_job", "intent_searches", "risked_calls", "recoveries", "carrier_accounts", "webhook_endpoints", "webhook_deliveries",
 	"dispatch_accounts", "dispatch_tickets", "dispatch_permits", "spend_reservations", "carrier_request_slots",
 	"manifest_forms", "manifest_labels", "manifest_batches", "manifests",
+	"unconfirmed_restart", "recovery_checks", "recovery_intents", "database_lineage",
 }
 
 // cellsKept limits how many earlier cells have their orders in a stage's database. Some queries read whole tables, so

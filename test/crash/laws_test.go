@@ -43,6 +43,8 @@ func (s *story) requireLaws() {
 	if s.scenario.connector {
 		r.Equal("purchased", e.State, "the connector sells every valid order")
 	}
+	r.Equal(s.scenario.forgotten, s.count(`SELECT count(*) FROM database_lineage WHERE lost_reason <> ''`) == 1,
+		"purchases stop if, and only if, the database has lost a label")
 	s.requireLedger(e)
 	s.requirePieces(e)
 	s.requireManifest(e)

@@ -32,6 +32,7 @@ import (
 	"waybill/outbox/machine"
 	"waybill/outbox/manifest"
 	"waybill/outbox/purchase"
+	"waybill/outbox/recovery"
 	"waybill/outbox/search"
 	"waybill/outbox/void"
 	"waybill/webhook"
@@ -52,6 +53,7 @@ type process struct {
 	fetcher  *fetch.Fetcher
 	voider   *void.Voider
 	searcher *search.Searcher
+	checker  *recovery.Checker
 	sender   *webhook.Sender
 
 	manifests  *manifest.Service
@@ -103,7 +105,7 @@ func (w *world) start(faults ...breakage) *process {
 	require.NoError(w.t, err)
 	accounts := map[string]purchase.Account{}
 	for _, name := range []string{"sim", spare} {
-		account := purchase.Account{Carrier: w.witness.lineOf(p, name), Timeout: timeout, RequestsPerMinute: w.requestsPerMinute}
+		account := purchase.Account{Carrier: w.witness.lineOf(p, name), Timeout: timeout, RequestsPerMinute: w.requestsPerMinute, Credentials: secret}
 		if w.witness.connector && name != spare {
 			account.Carrier = w.connectorOf(p, name)
 		}
@@ -116,6 +118,9 @@ func (w *world) start(faults ...breakage) *process {
 	require.NoError(w.t, err)
 	p.fetcher, p.voider = p.box.NewFetcher(accounts), p.box.NewVoider(accounts)
 	p.searcher = p.box.NewSearcher(accounts)
+	if w.asks {
+		p.checker = p.box.NewChecker(accounts)
+	}
 	p.manifests, p.manifester = p.box.Manifests(accountNames(accounts)), p.box.NewManifester(accounts)
 	p.sender = webhook.NewSender(w.lent, webhook.Config{
 		Networks: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")},

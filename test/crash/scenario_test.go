@@ -51,6 +51,7 @@ type scenario struct {
 
 	dispatching
 	risking
+	doubting
 
 	// quickClass and quickEvents select the cells that make test-crash plays.
 	quickClass  carrier.Class
@@ -103,6 +104,18 @@ var scenarios = map[string]scenario{
 	"ReprintedLate": {replies: scripts["Late"], caps: byKey, quickClass: carrier.ByLookup},
 	"Resent":        {replies: never, caps: byKey, quickClass: carrier.ByLookup, quickEvents: []string{"record"}},
 
+	"Asked": {
+		doubting: doubting{restarted: true}, caps: reprinting, quickClass: carrier.Blind, quickEvents: []string{"check"},
+	},
+	"Forgotten": {
+		doubting: doubting{restarted: true, forgotten: true}, caps: new(classes[carrier.ByLookup]),
+		quickClass: carrier.ByLookup, quickEvents: []string{"check"},
+	},
+	"Rotated": {
+		doubting: doubting{rotated: true}, replies: never, caps: new(classes[carrier.ByLookup]),
+		quickClass: carrier.ByLookup, quickEvents: []string{"record"},
+	},
+
 	"TriedAgain":  triedAgain,
 	"NextVersion": cancelledForNextVersion,
 
@@ -150,7 +163,9 @@ func (sc scenario) covers(h hit) bool {
 		return event == "record" || event == "look_up" || h.point == "claim.after_commit" || h.point == "complete.before_commit"
 	case sc.down:
 		return h.point == "account.before_commit" || h.point == "complete.before_commit" || h.point == "complete.after_commit"
-	case sc.reconfigured:
+	case sc.restarted:
+		return event == "claim" || event == "complete"
+	case sc.reconfigured, sc.rotated:
 		return event == "look_up"
 	case sc.risking != risking{}:
 		return event == "call" || event == "search" || event == "void"
@@ -173,7 +188,7 @@ func (s *story) vary(sc scenario) {
 	s.scenario = sc
 	s.witness.script = append(s.witness.script, sc.replies...)
 	s.witness.manifestScript, s.witness.links, s.witness.shipsAnyway = sc.manifest, sc.links, sc.shipsAnyway
-	s.witness.offline = sc.offline
+	s.witness.offline, s.asks = sc.offline, sc.restarted
 	s.witness.hideLabels(sc.risking != risking{})
 	if sc.caps != nil {
 		s.witness.caps = *sc.caps

@@ -178,6 +178,7 @@ func (s *story) sellFirst() {
 func (s *story) play() {
 	s.prepareAccounts()
 	s.sellFirst()
+	s.restart()
 	if s.restored {
 		s.beginRecovery()
 	}
@@ -191,6 +192,7 @@ func (s *story) play() {
 	}
 	s.orderNextVersion()
 	s.reconfigure()
+	s.rotate()
 	s.settle()
 	s.pursue()
 	s.handOver()

@@ -80,6 +80,9 @@ type witness struct {
 	twice  bool           // a label was sold while the void of another was not confirmed
 	early  bool           // the first label was to be void while there was no other
 
+	// first is the parcel's previous label, if lookups are to show it.
+	first carrier.Label
+
 	// prepared is what a two-step carrier has made, by its id: the reference. Nothing keeps it from
 	// being sold twice but us.
 	prepared map[string]string
@@ -173,6 +176,9 @@ func (w *witness) find(seller string, q carrier.Query) []carrier.Label {
 	byKey := w.caps.Lookup != nil && w.caps.Lookup.ByKey
 	if w.hidden || w.shipsAnyway && w.calls < 2 {
 		return nil
+	}
+	if q.Reference == w.first.Reference {
+		return []carrier.Label{w.first}
 	}
 	var found []carrier.Label
 	for _, c := range w.sold[q.Reference] {

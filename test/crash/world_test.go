@@ -74,6 +74,9 @@ type world struct {
 	requestsPerMinute float64
 	aroundJob         func(j job, run func())
 
+	// asks gives the processes a checker, so that orders ask the carriers after a restart.
+	asks bool
+
 	// rival is what another process does at the moment in which one is held up.
 	rival func(*process)
 
@@ -283,6 +286,10 @@ func (w *world) turn(d time.Duration) {
 		batch.Queue(`UPDATE intent_searches SET began_at = began_at - $1::interval, next_at = next_at - $1::interval`, d.String())
 		batch.Queue(`UPDATE risked_calls SET next_at = next_at - $1::interval`, d.String())
 	}
+	if w.asks {
+		batch.Queue(`UPDATE unconfirmed_restart SET started_at = started_at - $1::interval, lost_since = lost_since - $1::interval`, d.String())
+		batch.Queue(`UPDATE recovery_checks SET due_at = due_at - $1::interval, expires_at = expires_at - $1::interval`, d.String())
+	}
 	batch.Queue(`
 		UPDATE manifest_batches SET
 			created_at = created_at - $1::interval, next_at = next_at - $1::interval, locked_until = locked_until - $1::interval,
@@ -374,6 +381,8 @@ func (j job) run(p *process) error {
 		return workWith(p.ctx, p.voider, row, j.Args)
 	case jobs.SearchLabel{}.Kind():
 		return workWith(p.ctx, p.searcher, row, j.Args)
+	case jobs.CheckLabel{}.Kind():
+		return workWith(p.ctx, p.checker, row, j.Args)
 	case jobs.SendManifest{}.Kind():
 		return workWith(p.ctx, p.manifester, row, j.Args)
 	case jobs.SendEvents{}.Kind():
@@ -407,7 +416,8 @@ func (w *world) round() bool {
 			if w.witness.caps.Search != nil {
 				err = errors.Join(err, p.box.EnqueueSearches(p.ctx))
 			}
-			return errors.Join(err, p.box.Maintenance.RequeueEvents(p.ctx))
+			_, advanceErr := p.box.AdvanceRecovery(p.ctx)
+			return errors.Join(err, advanceErr, p.box.Maintenance.RequeueEvents(p.ctx))
 		})
 		if err != nil {
 			return true

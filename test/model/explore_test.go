@@ -89,7 +89,7 @@ func requireSound(t *testing.T, variants []variant) {
 			require.Contains(t, source, "#define "+v.law+" ", "%s has no such law", v.file)
 		}
 	}
-	for _, file := range []string{intent, clock, risk, recovery} {
+	for _, file := range models {
 		for _, mistake := range mistakes.FindAllString(testfile.Read(t, file), -1) {
 			require.True(t, used[file+" "+mistake], "%s: no variant has %s", file, mistake)
 		}

@@ -41,7 +41,7 @@ func TestStepsAreMapped(t *testing.T) {
 			require.Contains(t, inCode, point[1], "%s: no such fault point", row[1])
 		}
 	}
-	for _, file := range []string{intent, clock, risk, recovery} {
+	for _, file := range models {
 		for _, step := range inlines.FindAllStringSubmatch(testfile.Read(t, file), -1) {
 			require.True(t, mapped[step[1]], "%s: the table says nothing of %s", file, step[1])
 		}

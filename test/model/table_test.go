@@ -25,7 +25,11 @@ const (
 	clock    = "clock.pml"
 	risk     = "risk.pml"
 	recovery = "recovery.pml"
+	question = "question.pml"
+	secret   = "secret.pml"
 )
+
+var models = []string{intent, clock, risk, recovery, question, secret}
 
 // What a carrier offers.
 var (
@@ -95,6 +99,8 @@ var holds = []variant{
 	{name: "ship anyway", file: risk, define: []string{}},
 	{name: "ship anyway, manual settlement and restore", file: risk, define: []string{"PERSON", "RESTORED"}},
 	{name: "first_sent_at and declarations", file: recovery, define: []string{}},
+	{name: "a restart or a restore in place", file: question, define: []string{}},
+	{name: "a rotation or another customer", file: secret, define: []string{}},
 	{name: "lookup", file: intent, define: byLookup, workers: 3, heavy: true},
 	{name: "blind", file: intent, define: blind, workers: 3},
 	{name: "blind, manual settlement and voids", file: intent, define: with(blind, "PERSON"), workers: 3},
@@ -167,6 +173,12 @@ var bugs = []variant{
 	{name: "no allowance for the caller's clock", file: recovery, define: []string{"BUG_NO_ALLOWANCE_FOR_SKEW"}, law: "CHARGED_ONCE"},
 	{name: "a declaration outweighs an earlier first_sent_at", file: recovery, define: []string{"BUG_DECLARATION_OUTWEIGHS_TIME"}, law: "CHARGED_ONCE"},
 	{name: "manual review not reopened", file: recovery, define: []string{"BUG_REVIEW_NOT_REOPENED"}, law: "CHARGED_ONCE"},
+	{name: "the order does not wait for the response", file: question, define: []string{"BUG_NO_WAIT"}, law: "CHARGED_ONCE"},
+	{name: "a question from before the restart counts", file: question, define: []string{"BUG_OLD_QUESTION_COUNTS"}, law: "CHARGED_ONCE"},
+	{name: "a response counts after its question has expired", file: question, define: []string{"BUG_LATE_RESPONSE_COUNTS"}, law: "ALARM_IS_TRUE"},
+	{name: "references without the installation's name", file: question, define: []string{"BUG_NO_NAME"}, law: "ALARM_IS_TRUE"},
+	{name: "the change is ignored", file: secret, define: []string{"BUG_CHANGE_IGNORED"}, law: "CHARGED_ONCE"},
+	{name: "any earlier label is proof", file: secret, define: []string{"BUG_ANY_LABEL_PROVES"}, law: "CHARGED_ONCE"},
 
 	{name: "quiet period without the lag", file: clock, define: with(byLookup, "BUG_LAG_LEFT_OUT"), law: "CHARGED_ONCE"},
 	{name: "quiet period without the processing time", file: clock, define: with(byLookup, "BUG_PROCESSING_LEFT_OUT"), law: "CHARGED_ONCE"},
@@ -189,4 +201,5 @@ var limits = []variant{
 	{name: "an operator settles while a call is in flight", file: intent, define: with(blind, "PERSON", "LIMIT_PERSON_DOES_NOT_WAIT"), law: "CHARGED_ONCE", alone: true},
 	{name: "repeating is declared finished too early", file: recovery, define: []string{"LIMIT_DECLARED_EARLY"}, law: "CHARGED_ONCE"},
 	{name: "a caller states the time of each retry", file: recovery, define: []string{"LIMIT_TIME_OF_RETRY"}, law: "CHARGED_ONCE"},
+	{name: "the carrier does not show the lost label in time", file: question, define: []string{"LIMIT_MISS"}, law: "CHARGED_ONCE"},
 }

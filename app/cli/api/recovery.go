@@ -16,7 +16,7 @@ import (
 type RecoveryCommands struct {
 	Begin    beginRecoveryCommand  `cmd:"" help:"Start recovery after a restore, before starting any worker. Workers then assume that carrier calls may be unrecorded."`
 	Dismiss  dismissCommand        `cmd:"" help:"Resume the purchases that were stopped for lost commits, after a planned switchover or upgrade that lost nothing."`
-	Repeated repeatedCommand       `cmd:"" help:"Declare that callers have repeated their lost orders. Their new orders are then bought at once, and the recovery stays open."`
+	Repeated repeatedCommand       `cmd:"" help:"Declare that callers have repeated their lost orders. Their new orders then no longer wait, and the recovery stays open."`
 	Status   recoveryStatusCommand `cmd:"" help:"Show what the latest recovery has done, and what remains."`
 	End      endRecoveryCommand    `cmd:"" help:"End recovery once every carrier charge since the backup is accounted for."`
 }

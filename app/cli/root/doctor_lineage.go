@@ -42,7 +42,7 @@ func reportCoverage(r *report, c lineage.Coverage, err error) {
 		}
 	}
 	if len(c.Undetected) > 0 {
-		fmt.Fprintf(r.out, "note  if no running API or worker witnesses them, Waybill does not detect these events, and can buy labels twice:\n"+
+		fmt.Fprintf(r.out, "note  if no running API or worker witnesses them, only a carrier that shows a lost label can reveal these events:\n"+
 			"      - %s\n      Run \"waybill recovery begin\" after every restore, and give every copy sandbox accounts.\n",
 			strings.Join(c.Undetected, "\n      - "))
 	}
