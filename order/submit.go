@@ -17,6 +17,12 @@ import (
 // Submit validates and stores an order, or finds the earlier order with the same key.
 func (s *Service) Submit(ctx context.Context, r Request) (Result, error) {
 	submission, known, err := s.prepare(r, s.Carriers.For(r.CallerID), rules{})
+	if err == nil {
+		var readErr error
+		if err, readErr = s.refusePadding(ctx, submission.Parcel); readErr != nil {
+			return Result{}, readErr
+		}
+	}
 	if known != nil && (err != nil || skipped(submission) > 0) {
 		submission, err = s.prepareLapsed(ctx, r, submission, err)
 	}

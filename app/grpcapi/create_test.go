@@ -112,6 +112,7 @@ func TestRefusedOrders(t *testing.T) {
 		"BadKey":         {func(q *request) { q.RequestId = "a b" }, codes.InvalidArgument, "IDEMPOTENCY_KEY_INVALID", "request_id"},
 		"NoOrder":        {func(q *request) { q.Order = nil }, codes.InvalidArgument, "INVALID_REQUEST", "order"},
 		"NoID":           {func(q *request) { q.Order.Id = nil }, codes.InvalidArgument, "INVALID_REQUEST", "order.order_id"},
+		"PaddedShop":     {func(q *request) { q.Order.Shop = "web\u00a0" }, codes.InvalidArgument, "INVALID_REQUEST", "order.shop"},
 		"ZeroLimit":      {func(q *request) { q.Order.MaxCostCents = new(int64) }, codes.InvalidArgument, "INVALID_REQUEST", "order.max_cost_cents"},
 		"NaN":            {func(q *request) { q.Order.WeightG = math.NaN() }, codes.InvalidArgument, "INVALID_REQUEST", "order.weight_g"},
 		"UnknownKeyword": {func(q *request) { q.Order.LabelFormat = 9 }, codes.InvalidArgument, "INVALID_REQUEST", "order.label_format"},

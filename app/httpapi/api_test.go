@@ -309,13 +309,14 @@ func (b *testBundle) purchase(t *testing.T, intentID uuid.UUID, document string)
 		VoidState:  "none",
 	}
 	b.inTx(t, func(ctx context.Context, tx pgx.Tx) {
+		p := &label.Parcel
 		require.NoError(t, tx.QueryRow(ctx, testdb.InsertLabels(`label_intents AS i WHERE intent_id = $1`, testdb.Columns{
 			"label_id": "$2", "carrier": "$3", "account": "$4", "service": "$5", "tracking_no": "$6", "cost_cents": "$7",
 			"currency": "$8", "label_format": "$9", "bought_at": "$10", "carrier_label_id": "$2::uuid::text",
-		})+` RETURNING order_id, parcel_no, label_version`,
+		})+` RETURNING coalesce(order_id, 0), shop, coalesce(order_text, ''), order_quoted, parcel_no, label_version`,
 			intentID, labelID, label.Carrier, label.Account, label.Service, label.TrackingNo, label.CostCents,
 			label.Currency, label.Format, label.BoughtAt,
-		).Scan(&label.Parcel.OrderID, &label.Parcel.ParcelNo, &label.Parcel.LabelVersion))
+		).Scan(&p.OrderID, &p.Shop, &p.OrderText, &p.Quoted, &p.ParcelNo, &p.LabelVersion))
 		if document != "" {
 			exec(ctx, t, tx, `
 				INSERT INTO label_documents (label_id, format, content)

@@ -23,6 +23,7 @@ func TestARecoveryAcceptsLapsedOrders(t *testing.T) {
 		"Deadline":            {[]string{"buy_by", instant(-time.Minute)}, true},
 		"ShipDate":            {[]string{"ship_date", date(-20)}, true},
 		"ShipDateAndDeadline": {[]string{"ship_date", date(-2), "buy_by", instant(time.Hour)}, true},
+		"PaddedOrderID":       {[]string{"order_id", `"#1101 "`}, true},
 		"NeverValid":          {[]string{"buy_by", instant(-time.Minute), "weight_g", "0"}, false},
 		"TooFarAhead":         {[]string{"ship_date", date(20)}, false},
 	} {

@@ -2,6 +2,8 @@ package httpapi
 
 import (
 	"context"
+	"fmt"
+	"net/http"
 	"net/url"
 	"strconv"
 	"strings"
@@ -15,6 +17,7 @@ import (
 
 	"waybill/order"
 	"waybill/outbox/problem"
+	"waybill/storage/archive/archivetest"
 	"waybill/test/testdb"
 )
 
@@ -43,6 +46,67 @@ func TestTextOrderIDsAndShops(t *testing.T) {
 		b.post(t, orderWith(key, "shop", shop, "order_id", `"7"`)).requireProblem(t, problem.RequestInProgress)
 		b.post(t, orderWith(key, "shop", `"us"`, "order_id", "7")).requireProblem(t, problem.IdempotencyKeyReused)
 		b.post(t, orderWith("other", "shop", shop, "order_id", `"7"`, "weight_g", "1")).requireProblem(t, problem.ParcelAlreadyLabelled)
+	}
+}
+
+func TestNewOrdersWithPaddedNamesAreRefused(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	for _, field := range []string{"order_id", "shop"} {
+		for _, r := range " \u00a0\u1680\u2007\u2028\u202f\u3000\u00ad\u200b\u200e\u2060\u3164\ufeff" {
+			for side, name := range map[string]string{"begins": string(r) + "1101", "ends": "1101" + string(r)} {
+				got := b.post(t, orderWith("padded", field, `"`+name+`"`))
+				require.Equal(t, []string{"/" + field}, pointers(got.requireProblem(t, problem.InvalidRequest)))
+				require.Contains(t, got.body, fmt.Sprintf("%s with %U", side, r))
+			}
+		}
+	}
+	both := orderWith("padded", "order_id", `"#1101 "`, "shop", `" "`, "label_version", "2")
+	require.Equal(t, []string{"/order_id", "/shop"}, pointers(b.post(t, both).requireProblem(t, problem.InvalidRequest)))
+	b.requireNothingStored(t)
+
+	statuses, _ := b.batch(t, []string{orderWith("a", "order_id", `"#1101"`).item(), orderWith("b", "order_id", `"#1101 "`).item()})
+	require.Equal(t, []int{http.StatusAccepted, http.StatusBadRequest}, statuses)
+	for _, name := range []string{"SO 1101", "a\u00a0b", "\u0645\u06cc\u200c\u0631", "cafe\u0301", "I \u2764\ufe0f", "\ufffd"} {
+		b.accepted(t, orderWith(uuid.New().String(), "order_id", `"`+name+`"`, "shop", `"`+name+`"`))
+	}
+}
+
+func TestStoredOrdersWithPaddedNamesKeepWorking(t *testing.T) {
+	t.Parallel()
+	for name, archived := range map[string]bool{"Live": false, "Archived": true} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b := setup(t)
+			padded := func(key string, changes ...string) testOrder {
+				return orderWith(key, append([]string{"order_id", `"#1101 "`, "shop", `" web"`}, changes...)...)
+			}
+			// Only a recovery still stores such an order.
+			b.beginRecovery(t)
+			id := b.accepted(t, padded("first"))
+			b.sql(t, `DELETE FROM recoveries`)
+			saved, _ := b.purchase(t, id, "%PDF")
+			if archived {
+				b.sql(t, archivetest.Backdate)
+				require.Equal(t, 1, archivetest.Run(t, archivetest.New(t, b.pool, t.TempDir())))
+			}
+
+			require.Equal(t, saved, b.post(t, padded("first")).body)
+			require.Equal(t, saved, b.post(t, padded("another-key")).body)
+			b.post(t, padded("first", "weight_g", "1")).requireProblem(t, problem.IdempotencyKeyReused)
+			require.Len(t, b.get(t, intentsPath+"?order_id=%231101%20&shop=%20web").listed(t).Intents, 1)
+
+			for _, next := range []testOrder{padded("version", "label_version", "2"), padded("parcel", "parcel_no", "2")} {
+				id := b.accepted(t, next)
+				intent, err := b.api.outbox.AnyIntent(t.Context(), id)
+				require.NoError(t, err)
+				require.Nil(t, intent.BuyBy, "it may be bought")
+				require.Less(t, b.ask(t, "DELETE "+intentsPath+"/"+id.String(), "").status, 300)
+			}
+			b.accepted(t, padded("parcel", "parcel_no", "3"), as(b.other))
+			b.post(t, padded("new", "order_id", `"#1102"`)).requireProblem(t, problem.InvalidRequest)
+			b.post(t, padded("new", "shop", `"web"`)).requireProblem(t, problem.InvalidRequest)
+		})
 	}
 }
 

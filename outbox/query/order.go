@@ -88,3 +88,12 @@ func scanStoredOrder(row pgx.CollectableRow) (StoredOrder, error) {
 	}
 	return o.StoredOrder, nil
 }
+
+// HasOrder reports whether any caller has ordered any parcel of p's order. It includes archived orders.
+func (r *Reader) HasOrder(ctx context.Context, p Parcel) (found bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
+	defer cancel()
+	err = r.db.QueryRow(ctx, `SELECT count(*) > 0 FROM all_intents WHERE order_id = $1 OR order_text = $2 AND shop = $3`,
+		p.OrderID, p.OrderText, p.Shop).Scan(&found)
+	return found, txn.ReadError("order", err)
+}

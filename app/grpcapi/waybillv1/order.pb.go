@@ -300,7 +300,8 @@ type Order struct {
 	//	*Order_OrderId
 	//	*Order_OrderNumber
 	Id isOrder_Id `protobuf_oneof:"id"`
-	// The namespace of the order's id. Both are case-sensitive.
+	// The namespace of the order's id. Both are case-sensitive. In a new order, neither may begin or end with white space
+	// or an invisible character.
 	Shop string `protobuf:"bytes,3,opt,name=shop,proto3" json:"shop,omitempty"`
 	// Required. The parcel's number within the order, from 1.
 	ParcelNo int32 `protobuf:"varint,4,opt,name=parcel_no,json=parcelNo,proto3" json:"parcel_no,omitempty"`
