@@ -68,6 +68,36 @@ func TestCreateAndRevokeKey(t *testing.T) {
 	require.Contains(t, v.get("/keys").header.Get("Location"), "/sign-in")
 }
 
+func TestKeyFormTicksOnlyChosenScopes(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Admin)
+	ticked := func(page response) []string {
+		return regexp.MustCompile(`"[\w:]+" checked`).FindAllString(page.body, -1)
+	}
+	require.Empty(t, ticked(v.get("/keys/new").requireStatus(t, http.StatusOK)))
+	require.Equal(t, []string{`"support" checked`}, ticked(v.post("/keys/new", "caller", "No Name", "scope", "support")))
+
+	// The checklist asks for a key that can order.
+	link := html.UnescapeString(regexp.MustCompile(`/keys/new[^"]*`).FindString(v.get("/").body))
+	require.Equal(t, []string{`"labels:write" checked`, `"labels:read" checked`}, ticked(v.get(link)))
+}
+
+func TestNewKeyPageSaysHowToUseTheKey(t *testing.T) {
+	t.Parallel()
+	const signIn, header = "To sign in, open https://waybill.test/console/sign-in and paste the key.", "Authorization: Bearer KEY"
+	v := setup(t, Settings{URL: "https://waybill.test"}).signIn(caller.Admin)
+	for scope, want := range map[string]struct{ console, api bool }{
+		"support": {true, false}, "operator": {true, true}, "labels:write": {false, true}, "finance:write": {false, true},
+	} {
+		text := v.post("/keys/new", "caller", "desk", "scope", scope).requireStatus(t, http.StatusOK).text()
+		require.Contains(t, text, "has the scopes "+scope+".")
+		require.Equal(t, want.console, strings.Contains(text, signIn), text)
+		require.Equal(t, want.api, strings.Contains(text, header), text)
+	}
+	onlyOIDC := Console{Config: Config{Settings: Settings{Issuer: googleIssuer}}}
+	require.Contains(t, onlyOIDC.keyUses(nil, caller.Scopes{caller.Support}), "accepts only single sign-on")
+}
+
 func TestSimultaneousSubmissionsCreateOneKey(t *testing.T) {
 	t.Parallel()
 	v := setup(t, Settings{}).signIn(caller.Admin)

@@ -30,7 +30,7 @@ func (c *Console) checklist(r *request, accounts []account, running fleet.Snapsh
 		Command: "waybill keys create --caller shop --scopes labels:write,labels:read",
 	}
 	if r.role.has(admin) {
-		key.Link, key.LinkText = root+"/keys/new", "Create a key"
+		key.Link, key.LinkText = root+"/keys/new?scope=labels:write&scope=labels:read", "Create a key"
 	}
 	label := checklistStep{Title: "Get the first label", Advice: "A worker buys the label as soon as the order is accepted."}
 	if progress.Ordered {

@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"slices"
 	"strconv"
 	"time"
@@ -58,13 +59,9 @@ func (c *Console) showKeyForm(r *request) error {
 	if err != nil {
 		return err
 	}
-	chosen := r.Form["scope"]
-	if r.PostForm.Get("csrf") == "" && len(chosen) == 0 {
-		chosen = []string{string(caller.LabelsWrite), string(caller.LabelsRead)}
-	}
 	var scopes []option
 	for _, scope := range caller.AllScopes() {
-		scopes = append(scopes, option{string(scope), scopeUses[scope], slices.Contains(chosen, string(scope))})
+		scopes = append(scopes, option{string(scope), scopeUses[scope], slices.Contains(r.Form["scope"], string(scope))})
 	}
 	return c.render(r, "newkey", "Create an API key", data{"Callers": callers, "Scopes": scopes, "MaxDays": maxKeyDays})
 }
@@ -90,9 +87,23 @@ func (c *Console) createKey(r *request) (secret, error) {
 	}
 	return secret{
 		Title: "API key created", Name: "API key", Value: key.Reveal(), Next: root + "/keys",
-		Use: "It belongs to the caller " + name + ", and has the scopes " + scopes.String() + ". " +
-			`Send it in the header "Authorization: Bearer KEY".`,
+		Use: "It belongs to the caller " + name + ", and has the scopes " + scopes.String() + "." + c.keyUses(r, scopes),
 	}, nil
+}
+
+// keyUses says how to use a new key in the console and in the API, as far as its scopes allow either.
+func (c *Console) keyUses(r *request, scopes caller.Scopes) (text string) {
+	switch {
+	case roleOfKey(scopes) == anyone:
+	case c.acceptsKeys():
+		text = " To sign in, open " + cmp.Or(c.origin(), r.Header.Get("Origin")) + root + "/sign-in and paste the key."
+	default:
+		text = " It cannot sign in to this console, which accepts only single sign-on."
+	}
+	if !slices.Equal(scopes, caller.Scopes{caller.Support}) { // No route of the API uses that scope.
+		text += ` To call the API, send the key in the header "Authorization: Bearer KEY".`
+	}
+	return text
 }
 
 func (c *Console) revokeKey(r *request) (string, error) {

@@ -143,7 +143,7 @@ describe('console', () => {
     await page.goto(empty.url);
     assert.match(await textOf(page.locator('#checklist')), /account Done .* worker Done .* order Done .* first order To do .* first label To do/);
     const command = await copy(button('Copy the command: Send the first order'));
-    await page.goto(`${empty.url}/keys/new`);
+    await page.goto(`${empty.url}/keys/new?scope=labels:write&scope=labels:read`);
     await page.getByRole('combobox', { name: 'Caller' }).fill('shop');
     await button('Create key').click();
     const env = { PATH: process.env.PATH, WAYBILL_API_KEY: await copy(button('Copy API key')) };
