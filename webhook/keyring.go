@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/aes"
 	"crypto/cipher"
+	"crypto/rand"
 	"encoding/base64"
 	"errors"
 	"fmt"
@@ -26,6 +27,13 @@ var errNoKey = errors.New("the signing secret is encrypted with a key that is no
 // Keyring encrypts signing secrets at rest. The first key encrypts and every key decrypts. A nil
 // Keyring stores secrets unencrypted.
 type Keyring struct{ keys []cipher.AEAD }
+
+// NewKey returns a random key in the form that [ParseKeyring] reads.
+func NewKey() string {
+	key := make([]byte, 32)
+	_, _ = rand.Read(key) // It never returns an error.
+	return base64.StdEncoding.EncodeToString(key)
+}
 
 // ParseKeyring parses comma-separated, base64-encoded keys of 32 bytes. It returns nil for "".
 func ParseKeyring(text string) (*Keyring, error) {

@@ -21,6 +21,7 @@ import (
 	"waybill/internal/service"
 	"waybill/migrations"
 	"waybill/storage/audit"
+	"waybill/webhook"
 )
 
 type initCommand struct {
@@ -110,6 +111,7 @@ func (c *initCommand) install(p *command.Process) error {
 	fmt.Fprintln(p.Stdout, "The database is ready.")
 	c.chooseZone(p.Stdout)
 	replace := []string{carriersFile, envFile}
+	var isNew bool
 	err = oneshot.WithPool(p, database, func(pool *pgxpool.Pool) error {
 		if unchanged, err := c.isUnchanged(reconcileFile); err == nil && unchanged {
 			replace = append(replace, reconcileFile)
@@ -117,12 +119,23 @@ func (c *initCommand) install(p *command.Process) error {
 				return err
 			}
 		}
-		return c.createFirstKey(p, caller.New(pool, p.Now))
+		keys := caller.New(pool, p.Now)
+		existing, err := keys.List(p.Ctx)
+		if err != nil {
+			return err
+		}
+		if isNew = len(existing) == 0; isNew {
+			return c.createFirstKey(p, keys)
+		}
+		fmt.Fprintln(p.Stdout, `It already has API keys, so none was created. "waybill keys create" makes another.`)
+		fmt.Fprintln(p.Stdout, "If you have set it up in another folder, copy your settings from there, such as spend limits, TLS and "+
+			webhook.KeysVariable+". The new files have none of them.")
+		return nil
 	})
 	if err != nil {
 		return err
 	}
-	if err := c.writeFiles(p.Stdout, c.configuredFiles(), replace...); err != nil {
+	if err := c.writeFiles(p.Stdout, c.addEncryptionKey(c.configuredFiles(), isNew), replace...); err != nil {
 		return err
 	}
 	c.printNextSteps(p, carriers)
@@ -175,17 +188,8 @@ func (c *initCommand) quoteServices(p *command.Process, carriers *catalog.Catalo
 	return codes
 }
 
-// createFirstKey gives a new installation a key with every scope. An existing installation gets none.
+// createFirstKey gives a new installation a key with every scope.
 func (c *initCommand) createFirstKey(p *command.Process, keys *caller.Keys) error {
-	existing, err := keys.List(p.Ctx)
-	if err != nil {
-		return err
-	}
-	if len(existing) > 0 {
-		fmt.Fprintln(p.Stdout, `It already has API keys, so none was created. "waybill keys create" makes another.`)
-		fmt.Fprintln(p.Stdout, "If you have set it up in another folder, copy your settings from there, such as spend limits and TLS. The new files have none of them.")
-		return nil
-	}
 	path := filepath.Join(c.Dir, keyFile)
 	// The file is opened first, so that no key exists that could not be saved.
 	file, err := os.OpenFile(filepath.Clean(path), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)

@@ -128,6 +128,7 @@ func (c *initCommand) isUnchanged(name string) (bool, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return true, nil
 	}
+	content = encryptionSetting.ReplaceAll(content, nil)
 	return string(content) == packagedFiles()[name] || string(content) == c.starterFiles()[name], err
 }
 
@@ -200,7 +201,7 @@ func (c *initCommand) writeStarter(out io.Writer) error {
 		return err
 	}
 	defer c.warnOfPrivateFiles(out)
-	if err := c.writeFiles(out, c.starterFiles()); err != nil {
+	if err := c.writeFiles(out, c.addEncryptionKey(c.starterFiles(), true)); err != nil {
 		return err
 	}
 	next := `To fill these files in, run "waybill init" on a terminal, or give it the flags that "waybill init --help" lists.`

@@ -18,6 +18,7 @@ import (
 	"waybill/simulator"
 	"waybill/test/testdb"
 	"waybill/test/testsim"
+	"waybill/webhook"
 )
 
 // awkwardSecret has every character that a shell or systemd would interpret.
@@ -209,6 +210,27 @@ func TestInitWithoutAnswersWritesStarterFiles(t *testing.T) {
 	kept, err := os.ReadFile(path)
 	require.NoError(t, err)
 	require.Equal(t, "mine", string(kept))
+}
+
+func TestInitEncryptsTheWebhookSecretsOfANewInstallation(t *testing.T) {
+	t.Parallel()
+	database, base := testdb.URL(t), startSimulator(t, "")
+	install := func(dir string) map[string]string {
+		run(t, 0, append([]string{"init", dir, "--carrier=sim", "--base-url", base, "--database-url", database}, senderFlags...)...)
+		return settingsIn(t, dir)
+	}
+	first := install(t.TempDir())
+	runWith(t, first, 0, "webhooks", "create", "--caller=admin", "--url=https://example.com/events")
+	require.True(t, testdb.Value[bool](t, testdb.Pool(t, database), `SELECT encrypted FROM webhook_endpoints`))
+
+	require.NotContains(t, install(t.TempDir()), webhook.KeysVariable, "the installation's workers would lack a second key")
+
+	dir := t.TempDir()
+	run(t, 0, "init", dir)
+	starterKey := settingsIn(t, dir)[webhook.KeysVariable]
+	require.Len(t, starterKey, len(first[webhook.KeysVariable]))
+	require.NotEqual(t, first[webhook.KeysVariable], starterKey)
+	require.Equal(t, starterKey, install(dir)[webhook.KeysVariable], "the key may already be in use")
 }
 
 func TestInterviewKeepsAnswersAfterAMistake(t *testing.T) {
