@@ -1,8 +1,8 @@
 // Package pgcluster runs a private Postgres cluster on this machine: for tests, for the demo, for
 // trying things out. It finds the server's programs by itself, and installs them where it may.
 //
-// A cluster listens on a free loopback port and a socket of its own, trusts whoever can reach
-// them, and keeps everything in one temporary folder. It is gone when it is closed, and also when
+// A cluster listens on a free loopback port and a socket of its own, and keeps everything in one temporary folder.
+// Without [Config.RequirePassword], it trusts every local user. It is gone when it is closed, and also when
 // the process that started it dies, however it dies. One that was given a folder stays there,
 // stopped, and goes on where it was. It is no place for data that anybody would miss.
 package pgcluster
@@ -35,6 +35,9 @@ type Config struct {
 	// it they survive a crash of Postgres only: enough for tests, which cannot crash the machine.
 	Durable bool
 
+	// RequirePassword admits only clients with the password in [Cluster.URL]. Each [Start] generates a new one.
+	RequirePassword bool
+
 	// Settings are further server settings, as postgresql.conf names them; they win over ours.
 	Settings map[string]string
 
@@ -64,6 +67,9 @@ type Cluster struct {
 	user   daemon.User
 	lock   *os.File // of a cluster that is kept: only one starter at a time
 	guard  *daemon.Guard
+
+	// password is empty if the cluster trusts its clients.
+	password string
 
 	// mu guards the server process, which is nil while the cluster is stopped.
 	mu      sync.Mutex
@@ -110,6 +116,11 @@ func Start(ctx context.Context, config Config) (_ *Cluster, err error) {
 	}
 	if err := c.initialise(ctx); err != nil {
 		return nil, err
+	}
+	if config.RequirePassword {
+		if err := c.requirePassword(ctx); err != nil {
+			return nil, err
+		}
 	}
 	if err := c.startOnFreePort(ctx); err != nil {
 		return nil, err
@@ -166,6 +177,9 @@ func (c *Cluster) URL(database string) string {
 		Host:     "127.0.0.1:" + strconv.Itoa(c.port),
 		Path:     "/" + database,
 		RawQuery: "sslmode=disable",
+	}
+	if c.password != "" {
+		u.User = url.UserPassword(superuser, c.password)
 	}
 	return u.String()
 }

@@ -64,6 +64,7 @@ func keptDatabase(ctx context.Context, dir string, log io.Writer) (*database, er
 }
 
 func clusterDatabase(ctx context.Context, config pgcluster.Config) (*database, error) {
+	config.RequirePassword = true // Any local user can reach the port, and a superuser can run programs.
 	cluster, err := pgcluster.Start(ctx, config)
 	if err != nil {
 		return nil, err

@@ -4,6 +4,7 @@ import (
 	"bufio"
 	"io"
 	"net"
+	"net/url"
 	"os"
 	"path/filepath"
 	"slices"
@@ -13,6 +14,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/internal/command"
+	"waybill/internal/pgcluster"
 )
 
 func TestAWrongFlagIsAUsageError(t *testing.T) {
@@ -47,6 +49,39 @@ func TestRunReportsProgressAndStopsQuietly(t *testing.T) {
 	require.NoError(t, err)
 	require.Equal(t, "\nInterrupted before Waybill was ready.\n", string(rest))
 	require.NoError(t, cmd.Wait())
+}
+
+func TestRunsOwnPostgresNeedsItsPassword(t *testing.T) {
+	t.Parallel()
+	// The server's user cannot reach a folder of t.TempDir.
+	dir, err := os.MkdirTemp("", "waybill-kept-")
+	require.NoError(t, err)
+	t.Cleanup(func() { require.NoError(t, os.RemoveAll(dir)) })
+	config := pgcluster.Config{Dir: dir, Log: t.Output()}
+
+	// An existing folder may hold a cluster that trusts every local user, and that has crashed.
+	trusting, err := pgcluster.Start(t.Context(), config)
+	require.NoError(t, err)
+	require.NoError(t, execute(t.Context(), trusting.URL("postgres"), `CREATE TABLE kept AS SELECT 1`))
+	trusting.Stop(pgcluster.Immediate)
+	require.NoError(t, trusting.Close())
+
+	previous := "postgres"
+	for range 2 {
+		db, err := clusterDatabase(t.Context(), config)
+		require.NoError(t, err)
+		t.Cleanup(func() { require.NoError(t, db.close(t.Context())) })
+		require.NoError(t, execute(t.Context(), db.url, `SELECT FROM kept`))
+
+		u, err := url.Parse(db.url)
+		require.NoError(t, err)
+		password, _ := u.User.Password()
+		for _, u.User = range []*url.Userinfo{url.User("postgres"), url.UserPassword("postgres", previous)} {
+			require.ErrorContains(t, execute(t.Context(), u.String(), `SELECT 1`), "password authentication failed")
+		}
+		previous = password
+		require.NoError(t, db.close(t.Context()))
+	}
 }
 
 func TestSampleHistoryFillsEveryDayAtAnyTime(t *testing.T) {
