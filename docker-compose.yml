@@ -17,10 +17,11 @@ x-waybill: &waybill
 x-env-file: &env-file
   - {path: compose.env, required: false}
 
+# The postgres service writes the database's password to this volume.
+x-secrets: &secrets "secrets:/var/lib/waybill-secrets:ro"
+
 x-environment: &environment
-  DATABASE_URL: postgres://waybill@postgres:5432/waybill?sslmode=disable
-  # The password is not part of the URL, where characters such as / and @ would have to be escaped.
-  PGPASSWORD: ${POSTGRES_PASSWORD:-waybill}
+  DATABASE_URL: postgres://waybill@postgres:5432/waybill?sslmode=disable&password_file=/var/lib/waybill-secrets/db-password
   # The volume keeps every commit, so Postgres may return from a crash at another container address.
   WAYBILL_DB_SYNCHRONOUS_STORAGE: "true"
   WAYBILL_CARRIERS: /etc/waybill/carriers.yaml
@@ -31,14 +32,20 @@ x-environment: &environment
 services:
   postgres:
     image: ${POSTGRES_IMAGE:-postgres:17}
+    entrypoint: [sh, /etc/waybill/postgres-entrypoint.sh]
+    command: [postgres]
     environment:
       POSTGRES_USER: waybill
-      POSTGRES_PASSWORD: ${POSTGRES_PASSWORD:-waybill}
+      # If this is empty, a new database gets a random password.
+      POSTGRES_PASSWORD: ${POSTGRES_PASSWORD:-}
       POSTGRES_DB: waybill
       # This is the default data directory up to postgres:17, so existing volumes keep their data. Later images
       # default to another directory, and would refuse to start with the volume below.
       PGDATA: /var/lib/postgresql/data
-    volumes: ["postgres:/var/lib/postgresql/data"]
+    volumes:
+      - postgres:/var/lib/postgresql/data
+      - secrets:/var/lib/waybill-secrets
+      - ./deploy/postgres-entrypoint.sh:/etc/waybill/postgres-entrypoint.sh:ro
     security_opt: ["no-new-privileges:true"]
     shm_size: 256m
     # Postgres needs time to finish its shutdown checkpoint. If it is killed first, it restarts with crash recovery.
@@ -65,6 +72,7 @@ services:
     pull_policy: missing
     command: [api, migrate]
     environment: *environment
+    volumes: [*secrets]
     depends_on:
       postgres: {condition: service_healthy}
     restart: "no"
@@ -78,7 +86,7 @@ services:
       WAYBILL_API_ADDR: 0.0.0.0:8080
       WAYBILL_CONSOLE: "true"
       WAYBILL_ADMIN_ADDR: 0.0.0.0:9080
-    volumes: ["./deploy/carriers.yaml:/etc/waybill/carriers.yaml:ro"]
+    volumes: [*secrets, "./deploy/carriers.yaml:/etc/waybill/carriers.yaml:ro"]
     # The console keeps uploaded invoices and exports in temporary files.
     tmpfs: ["/tmp:mode=1777"]
     # The API gets CPU time first, because callers wait for its responses while the workers' jobs can queue.
@@ -96,7 +104,7 @@ services:
     environment:
       <<: *environment
       WAYBILL_ADMIN_ADDR: 0.0.0.0:9081
-    volumes: ["./deploy/carriers.yaml:/etc/waybill/carriers.yaml:ro"]
+    volumes: [*secrets, "./deploy/carriers.yaml:/etc/waybill/carriers.yaml:ro"]
     depends_on:
       migrate: {condition: service_completed_successfully}
       carriersim: {condition: service_started}
@@ -114,6 +122,7 @@ services:
     env_file: *env-file
     environment: *environment
     volumes:
+      - *secrets
       - ./deploy/carriers.yaml:/etc/waybill/carriers.yaml:ro
       - ./deploy/reconcile.yaml:/etc/waybill/reconcile.yaml:ro
       - ./invoices:/var/lib/waybill/invoices:ro
@@ -156,7 +165,10 @@ services:
       # Anyone who can reach the port may view the dashboard, but not change it.
       GF_AUTH_ANONYMOUS_ENABLED: "true"
       GF_AUTH_ANONYMOUS_ORG_ROLE: Viewer
+      # Nobody can sign in. Hiding the form is not enough, because Grafana's API accepts its default administrator too.
       GF_AUTH_DISABLE_LOGIN_FORM: "true"
+      GF_AUTH_BASIC_ENABLED: "false"
+      GF_SECURITY_DISABLE_INITIAL_ADMIN_CREATION: "true"
       GF_DASHBOARDS_DEFAULT_HOME_DASHBOARD_PATH: /etc/grafana/dashboards/waybill.json
     volumes:
       - ./deploy/grafana/datasource.yml:/etc/grafana/provisioning/datasources/waybill.yml:ro
@@ -169,5 +181,6 @@ services:
 volumes:
   reports:
   postgres:
+  secrets:
   carriersim:
   prometheus:

@@ -22,6 +22,7 @@ type composeService struct {
 		Context string            `json:"context"`
 		Args    map[string]string `json:"args"`
 	} `json:"build"`
+	Entrypoint  []string          `json:"entrypoint"`
 	Command     []string          `json:"command"`
 	Environment map[string]string `json:"environment"`
 	EnvFile     []struct {

@@ -20,8 +20,9 @@ import (
 func tryCompose(t *testing.T, engine string) (out, calls, repository string) {
 	t.Helper()
 	repository, bin := t.TempDir(), t.TempDir()
-	writeFile(t, filepath.Join(repository, "scripts/try-compose"), readFile(t, "../../scripts/try-compose"))
-	writeFile(t, filepath.Join(repository, "docker-compose.yml"), readFile(t, "../../docker-compose.yml"))
+	for _, name := range []string{"scripts/try-compose", "docker-compose.yml", "deploy/postgres-entrypoint.sh"} {
+		writeFile(t, filepath.Join(repository, name), readFile(t, "../../"+name))
+	}
 	for _, name := range []string{".env", "compose.env", "deploy/carriers.yaml", "deploy/reconcile.yaml", "invoices/a.csv"} {
 		writeFile(t, filepath.Join(repository, name), "PRIVATE=1\n")
 	}
@@ -63,6 +64,7 @@ func TestComposeScriptUsesNoFileOfAnInstallation(t *testing.T) {
 		until [ "$1" = --file ]; do shift; done; cp -R "$(dirname "$2")/." '`+project+`'; exit 1;; esac`)
 	require.Empty(t, shell(t, project, `grep -rl PRIVATE . || true`))
 	require.Contains(t, readFile(t, filepath.Join(project, "override.yml")), `context: "`+repository+`"`)
+	require.FileExists(t, filepath.Join(project, "deploy/postgres-entrypoint.sh"))
 	_, err := catalog.Load(filepath.Join(project, "deploy/carriers.yaml"), func(string) string { return "" })
 	require.NoError(t, err)
 	_, err = nightly.Load(filepath.Join(project, "deploy/reconcile.yaml"))

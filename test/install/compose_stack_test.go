@@ -42,6 +42,17 @@ type stack struct {
 	containers map[string][]*container
 }
 
+// newStack returns a stack without an image, in a clone that has the repository's deploy folder.
+func newStack(t *testing.T, variables map[string]string) *stack {
+	t.Helper()
+	s := &stack{
+		t: t, services: readCompose(t, variables),
+		project: t.TempDir(), volumes: t.TempDir(), addrs: map[string]string{}, containers: map[string][]*container{},
+	}
+	require.NoError(t, os.CopyFS(filepath.Join(s.project, "deploy"), os.DirFS("../../deploy")))
+	return s
+}
+
 // container is one replica of a service. Its root is the folder that stands in for "/".
 type container struct {
 	name, root string
@@ -86,9 +97,29 @@ func (s *stack) up(name string) {
 	}
 }
 
-// startPostgres does what the postgres image does with its variables.
+// startPostgres runs the service's entry point, with a stand-in for the image's own. Like the image, it applies the
+// password only to a new database.
 func (s *stack) startPostgres(name string, service composeService) {
-	t, env := s.t, service.Environment
+	c := s.create(name+".0", service)
+	// A child process writes the program, because a file that this process has open for writing cannot be run.
+	shell(s.t, c.root, `printf '#!/bin/sh\n%s\n' "$1" > docker-entrypoint.sh; chmod +x docker-entrypoint.sh`,
+		`[ "$*" = postgres ] && printenv POSTGRES_PASSWORD`)
+	cmd := exec.CommandContext(s.t.Context(), service.Entrypoint[0])
+	for _, word := range slices.Concat(service.Entrypoint[1:], service.Command) {
+		cmd.Args = append(cmd.Args, s.translate(c, word))
+	}
+	cmd.Env, cmd.Stderr = append(c.env, "PATH="+c.root+":"+os.Getenv("PATH")), s.t.Output()
+	password, err := cmd.Output()
+	require.NoError(s.t, err)
+	if s.postgres == nil {
+		s.createDatabase(name, strings.TrimSuffix(string(password), "\n"))
+	}
+}
+
+// createDatabase does what the postgres image does with an empty volume.
+func (s *stack) createDatabase(name, password string) {
+	t, env := s.t, s.services[name].Environment
+	writeFile(t, filepath.Join(s.volumes, name, "PG_VERSION"), "17\n")
 	cluster, err := pgcluster.Start(t.Context(), pgcluster.Config{Durable: true, Log: t.Output()})
 	require.NoError(t, err)
 	t.Cleanup(func() { require.NoError(t, cluster.Close()) })
@@ -100,7 +131,7 @@ func (s *stack) startPostgres(name string, service composeService) {
 	writeFile(t, rules, "host all "+env["POSTGRES_USER"]+" 127.0.0.1/32 scram-sha-256\n"+readFile(t, rules))
 	for _, sql := range []string{
 		`SELECT pg_reload_conf()`,
-		`CREATE ROLE ` + env["POSTGRES_USER"] + ` LOGIN SUPERUSER PASSWORD $p$` + env["POSTGRES_PASSWORD"] + `$p$`,
+		`CREATE ROLE ` + env["POSTGRES_USER"] + ` LOGIN SUPERUSER PASSWORD $p$` + password + `$p$`,
 		`CREATE DATABASE ` + env["POSTGRES_DB"],
 	} {
 		testdb.Exec(t, conn, sql)
@@ -138,7 +169,9 @@ func (s *stack) create(name string, service composeService) *container {
 		folder := filepath.Join(s.project, source)
 		if !strings.HasPrefix(source, "./") {
 			folder = filepath.Join(s.volumes, source)
-			require.DirExists(t, filepath.Join(s.image.owned, parts[1]), "the volume %s would belong to root", source)
+			if service.Image == s.services[builder].Image && !strings.HasSuffix(volume, ":ro") {
+				require.DirExists(t, filepath.Join(s.image.owned, parts[1]), "the volume %s would belong to root", source)
+			}
 		}
 		// Like Docker, this makes a folder of a source that does not exist.
 		require.NoError(t, os.MkdirAll(folder, 0o700))

@@ -20,6 +20,7 @@ import (
 	"waybill/reconcile/nightly"
 	"waybill/simulator"
 	"waybill/test/rig"
+	"waybill/test/testdb"
 	"waybill/test/testsim"
 )
 
@@ -51,7 +52,7 @@ func TestComposeBuildsTheImageOnce(t *testing.T) {
 func TestComposeKeepsPostgresDataInItsVolume(t *testing.T) {
 	t.Parallel()
 	postgres := readCompose(t, nil)["postgres"]
-	require.Equal(t, []string{"postgres:/var/lib/postgresql/data"}, postgres.Volumes)
+	require.Contains(t, postgres.Volumes, "postgres:/var/lib/postgresql/data")
 	require.Equal(t, "/var/lib/postgresql/data", postgres.Environment["PGDATA"])
 }
 
@@ -68,13 +69,8 @@ func TestComposeMountsFilesThatExist(t *testing.T) {
 
 func TestComposeServicesBuyAndReconcileALabel(t *testing.T) {
 	t.Parallel()
-	// A generated password often has characters that are special in a URL.
-	services := readCompose(t, map[string]string{"POSTGRES_PASSWORD": "a/b+c@d#e%f?=", "VERSION": "v1-test"})
-	s := &stack{
-		t: t, services: services, image: buildImage(t, services[builder].Build.Args),
-		project: t.TempDir(), volumes: t.TempDir(), addrs: map[string]string{}, containers: map[string][]*container{},
-	}
-	require.NoError(t, os.CopyFS(filepath.Join(s.project, "deploy"), os.DirFS("../../deploy")))
+	s := newStack(t, map[string]string{"VERSION": "v1-test"})
+	s.image = buildImage(t, s.services[builder].Build.Args)
 	// These files may describe another installation. No program would start with this value.
 	for _, name := range []string{".env", "waybill.env"} {
 		writeFile(t, filepath.Join(s.project, name), "WAYBILL_KEY_TTL=wrong\n")
@@ -95,6 +91,8 @@ func TestComposeServicesBuyAndReconcileALabel(t *testing.T) {
 		s.published("api", "8080"), key, s.published("carriersim", "8090")), `"state":"purchased"`)
 	require.NotEmpty(t, readFile(t, filepath.Join(s.volumes, "carriersim", "ledger.jsonl")), "the ledger must outlive the container")
 	require.Contains(t, inAPI("waybill doctor"), "ok    accept, claim and complete as role waybill")
+	inAPI("waybill webhooks create --caller fulfilment --url https://example.com/events --events tracking.returned")
+	require.True(t, testdb.Value[bool](t, testdb.Pool(t, s.postgres.URL("waybill")), `SELECT encrypted FROM webhook_endpoints`))
 
 	// The nightly service also reconciles whenever it starts.
 	reconcile := s.containers["reconcile"][0]
@@ -155,7 +153,8 @@ func addAccountWithSecret(t *testing.T, s *stack) {
 		WAYBILL_API_ADDR WAYBILL_ADMIN_ADDR WAYBILL_API_ADMIN_ADDR WAYBILL_WORKER_ADMIN_ADDR`) {
 		settings += name + "=wrong\n"
 	}
-	writeFile(t, filepath.Join(s.project, "compose.env"), settings)
+	path = filepath.Join(s.project, "compose.env")
+	writeFile(t, path, readFile(t, path)+settings)
 	for name, service := range s.services {
 		require.Equal(t, slices.Contains([]string{"api", "worker", "reconcile"}, name), s.environment(service)["EASYPOST_API_KEY"] != "", name)
 	}

@@ -17,6 +17,7 @@ carriers: ""
 
 # Existing Secrets for the API and the worker. The keys of env become environment variables
 # (secret_env). Those of files appear in /etc/waybill-secrets (secret_file) and can be rotated live.
+# Give env the key WAYBILL_WEBHOOK_ENCRYPTION_KEYS too, or webhook secrets are stored unencrypted.
 # The migration gets files too, for a password_file in the database URL.
 secrets:
   env: ""
