@@ -26,8 +26,8 @@ type Label struct {
 	// containing it. The link may give anyone the recipient's address, so it is neither stored nor logged.
 	DocumentLink string
 
-	// ShipTo is what the carrier says the label was made for, where it says so: a look-up
-	// compares it before adopting a label.
+	// ShipTo holds whatever the carrier states about the recipient, even if that is only a city. An adapter sets it wherever
+	// the label could be another order's: in a lookup, a search, and a response that a key may replay. See [OtherRecipient].
 	ShipTo *Address
 
 	// Voided is true if the carrier shows the label as cancelled.

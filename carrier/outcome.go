@@ -104,6 +104,10 @@ const CodeOverPrice = "over_price"
 // Adapters match the carrier's own code for it, never its words.
 const CodeKeyMismatch = "key_mismatch"
 
+// CodeOtherRecipient is the Code of a result that shows a label or a sold shipment of another recipient. The order needs
+// manual review, and that label is neither delivered nor voided.
+const CodeOtherRecipient = "other_recipient"
+
 // VoidState is where the voiding of a label stands, as a call left it.
 type VoidState string
 

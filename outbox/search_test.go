@@ -348,7 +348,7 @@ func TestSearchLeavesAMatchForReview(t *testing.T) {
 			b.carrier.cancelled = []carrier.Label{{ID: "other", TrackingNo: "other", Reference: b.intent().Reference}}
 		}, "lookup_found_several"},
 		"AnotherShipment": {carrier.Search{Replace: true}, func(b *searchBundle) {
-			b.carrier.sold[b.intent().Reference][0].ShipTo = &carrier.Address{PostalCode: "10001"}
+			b.carrier.sold[b.intent().Reference][0].WeightG = 1
 		}, "lookup_found_another_shipment"},
 		"AnotherIntentsLabel": {carrier.Search{Replace: true}, func(b *searchBundle) {
 			b.attempted()

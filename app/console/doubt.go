@@ -20,6 +20,8 @@ type doubt struct {
 	Draft draft
 	// Sighted lists the tracking numbers, or ids, of the labels in the evidence.
 	Sighted []string
+	// OtherRecipient is true if the carrier has shown another recipient's label under the order's reference.
+	OtherRecipient bool
 	// AsksLabelID is true if a carrier that may have sold the label has ids that only it can supply.
 	AsksLabelID bool
 }
@@ -90,6 +92,7 @@ func (c *Console) loadDoubt(r *request, id uuid.UUID) (*doubt, error) {
 func (d *doubt) prefill() {
 	evidence := settlement.NewEvidence(d.Timeline, d.Findings)
 	label := evidence.Label
+	d.OtherRecipient = evidence.OtherRecipient
 	d.Sighted, d.Draft.LabelID, d.Draft.TrackingNo = evidence.Sighted, label.ID, label.TrackingNo
 	d.Draft.Service = cmp.Or(label.Service, d.Draft.Service)
 	if label.Cost.Currency != "" {

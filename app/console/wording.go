@@ -178,6 +178,7 @@ var reasons = map[string]string{ //nolint:gosec // G101: bad_credentials is a re
 	"lookup_failed":                 "The carrier's records could not be read.",
 	"lookup_found_none":             "The carrier lists no label under this reference so far.",
 	"lookup_found_another_shipment": "The label that the carrier lists under this reference does not match the order.",
+	"label_for_another_recipient":   "The carrier's label under this reference or key is for another recipient. Waybill neither delivers nor voids it.",
 	"lookup_found_only_voided":      "The carrier lists only voided labels under this reference.",
 	"lookup_found_several":          "The carrier lists several labels under this reference.",
 	"lookup_found_over_price":       "The label found costs more than the order allows.",

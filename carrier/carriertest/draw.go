@@ -25,6 +25,7 @@ func Takes(t *testing.T, b Bench, draw func(*rapid.T) carrier.Shipment, sold fun
 		p := carrier.Purchase{CarrierKey: "k" + strconv.Itoa(n), Reference: "TAKEN" + strconv.Itoa(n), Shipment: s}
 		r := b.buy(t.Context(), p)
 		require.Equal(rt, carrier.Bought, r.Outcome, "%s: %s", r.Code, r.Message)
+		require.False(rt, carrier.OtherRecipient(*r.Label, s))
 		if sold != nil {
 			sold(rt, p)
 		}
@@ -40,6 +41,7 @@ func TakesAndFinds(t *testing.T, b Bench, draw func(*rapid.T) carrier.Shipment) 
 		require.NoError(rt, err)
 		require.Len(rt, found, 1)
 		require.Equal(rt, p.Shipment.Service, found[0].Service)
+		require.False(rt, carrier.OtherRecipient(found[0], p.Shipment))
 		off := found[0].WeightG - p.Shipment.WeightG
 		require.GreaterOrEqual(rt, off, int64(0))
 		require.LessOrEqual(rt, off, found[0].WeightStepG)

@@ -66,9 +66,7 @@ func findsLost(t *testing.T, b Bench) {
 	if found[0].WeightG != 0 {
 		require.InDelta(t, p.Shipment.WeightG, found[0].WeightG, float64(found[0].WeightStepG))
 	}
-	if found[0].ShipTo != nil {
-		require.Equal(t, p.Shipment.ShipTo, *found[0].ShipTo)
-	}
+	require.False(t, carrier.OtherRecipient(found[0], p.Shipment))
 }
 
 func findsByKey(t *testing.T, b Bench) {

@@ -146,6 +146,7 @@ func (a *Adapter) soldLabel(s shipment) ([]carrier.Label, error) {
 		return nil, errors.New("carrier's response contains a label of another carrier, or of another account with it")
 	}
 	label := s.label(a.cfg.Currency)
+	label.ShipTo = s.To.Value.plain()
 	if label.Cost.Currency != a.cfg.Currency {
 		return nil, carrierhttp.ErrForeignMoney
 	}

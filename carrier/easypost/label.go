@@ -86,8 +86,7 @@ func (s shipment) valid() bool {
 // label translates a sold shipment that is valid. Its cost is the postage and any insurance
 // premium; the fee of EasyPost itself is a line of its own on the invoice.
 //
-// ShipTo stays empty: EasyPost shows the address as the carrier corrected it, in capitals and with
-// another postal code ("90277-2506" for "90277"), so that comparing it would refuse good labels.
+// Only a lookup adds ShipTo. A purchase buys a shipment that was created for its order, however EasyPost corrects the address.
 func (s shipment) label(currency string) carrier.Label {
 	cost, priced := s.SelectedRate.cost()
 	var fees []carrier.Fee

@@ -24,6 +24,8 @@ type pieceOrder struct {
 	CreatedAt jsontext.Value               `json:"created_at"`
 	Shipments []shipment                   `json:"shipments"`
 
+	To carrierhttp.Optional[address] `json:"to_address"`
+
 	// Rates are the prices of the whole order.
 	Rates    carrierhttp.Optional[[]rate]    `json:"rates"`
 	Messages carrierhttp.Optional[[]message] `json:"messages"`

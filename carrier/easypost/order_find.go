@@ -68,6 +68,7 @@ func (a *Adapter) findPieces(ctx context.Context, q carrier.Query) ([]carrier.La
 // running, and afterwards a label with too few pieces.
 func (a *Adapter) foundOrder(q carrier.Query, o pieceOrder) (carrier.Label, error) {
 	l := a.orderLabel(o)
+	l.ShipTo = o.To.Value.plain()
 	selected := o.selectedRate()
 	running := time.Since(q.Since) < a.cfg.Capabilities.Lookup.QuietPeriod() //nolint:forbidigo // EasyPost uses the real clock.
 	switch {

@@ -98,6 +98,13 @@ func newAddress(a carrier.Address) address {
 	}
 }
 
+func (a address) plain() *carrier.Address {
+	return &carrier.Address{
+		Name: a.Name, Company: a.Company, Street1: a.Street1, Street2: a.Street2, City: a.City,
+		State: a.State, PostalCode: a.Zip, Country: a.Country,
+	}
+}
+
 func newParcel(s carrier.Shipment) parcel {
 	m := s.Measures()
 	p := parcel{Weight: units.Ounce.Number(m.Weight, decimals), Packaging: s.Packaging}
@@ -137,6 +144,7 @@ type shipment struct {
 	Messages carrierhttp.Optional[[]message] `json:"messages"`
 
 	Parcel carrierhttp.Optional[weighed] `json:"parcel"`
+	To     carrierhttp.Optional[address] `json:"to_address"`
 }
 
 type fee struct {

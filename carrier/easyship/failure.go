@@ -60,7 +60,7 @@ func (a *Adapter) failedLabel(s shipment, reason string, personal carrier.Shipme
 	cost, err := s.cost()
 	cost.Currency = cmp.Or(cost.Currency, a.cfg.Currency)
 	return carrier.Label{
-		ID: s.ID, Reference: s.Order.Number, Service: a.couriers[s.Courier.ID],
+		ID: s.ID, Reference: s.Order.Number, Service: a.couriers[s.Courier.ID], ShipTo: s.recipient(),
 		Cost: cost, CostUnknown: err != nil, Voided: s.cancelled(), Test: a.Sandbox(),
 		Failure: cmp.Or(carrierhttp.Redact(reason, personal), "the courier could not create the label"),
 	}

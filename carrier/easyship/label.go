@@ -145,6 +145,7 @@ func (a *Adapter) label(s shipment, format carrier.Format) (carrier.Label, error
 		Voided:      s.cancelled(),
 		Test:        a.Sandbox(),
 		Delivery:    s.delivery(),
+		ShipTo:      s.recipient(),
 	}
 	cost, err := s.cost()
 	l.Cost, l.CostUnknown = carrierhttp.Price(cost, err == nil, a.cfg.Currency)
@@ -154,14 +155,18 @@ func (a *Adapter) label(s shipment, format carrier.Format) (carrier.Label, error
 	if len(s.Trackings) > 0 {
 		l.TrackingNo = s.Trackings[0].Number
 	}
-	if s.Destination.Value != nil {
-		l.ShipTo = s.Destination.Value.plain()
-	}
 	if !idPattern.MatchString(l.ID) || !idPattern.MatchString(l.Service) || !referencePattern.MatchString(l.Reference) ||
 		l.TrackingNo != "" && !trackingPattern.MatchString(l.TrackingNo) {
 		return carrier.Label{}, errNotALabel
 	}
 	return l, nil
+}
+
+func (s shipment) recipient() *carrier.Address {
+	if s.Destination.Value == nil {
+		return nil
+	}
+	return s.Destination.Value.plain()
 }
 
 // delivery is the estimate of the courier that was chosen. Easyship gives a range of days, of which this is the end.

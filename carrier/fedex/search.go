@@ -124,10 +124,11 @@ func (a *Adapter) matches(q carrier.Query, rows []trackResult) ([]carrier.Label,
 		if !row.belongsTo(q) {
 			continue
 		}
-		if row.scanned() {
+		own := !carrier.OtherRecipient(carrier.Label{ShipTo: row.recipient()}, q.Shipment)
+		if own && row.scanned() {
 			doubt = fmt.Errorf("%w: FedEx has scanned the parcel %s", carrier.ErrInconclusive, row.Info.Number)
 		}
-		if q.Shipment.Service == groundEconomy && len(labels) > 0 && len(labels[0].TrackingNo) != len(row.Info.Number) {
+		if own && q.Shipment.Service == groundEconomy && len(labels) > 0 && len(labels[0].TrackingNo) != len(row.Info.Number) {
 			doubt = fmt.Errorf("%w: FedEx's number and a postal number may belong to the same Ground Economy label", carrier.ErrInconclusive)
 		}
 		// One number can have several rows. It counts as cancelled only if all of them say so.
@@ -139,6 +140,7 @@ func (a *Adapter) matches(q carrier.Query, rows []trackResult) ([]carrier.Label,
 			ID: row.master(q, rows), TrackingNo: row.Info.Number, Reference: q.Reference,
 			Service: cmp.Or(q.Shipment.Service, carrier.Sanitise(row.Service.Type)),
 			Cost:    carrier.Money{Currency: a.cfg.Currency}, CostUnknown: true, Voided: row.cancelled(), Test: a.Sandbox(),
+			ShipTo: row.recipient(),
 		})
 	}
 	return carrierhttp.JoinPieces(labels), doubt

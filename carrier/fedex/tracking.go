@@ -52,8 +52,16 @@ type trackResult struct {
 		} `json:"packageIdentifiers"`
 	} `json:"additionalTrackingInfo"`
 	Recipient struct {
+		Contact carrierhttp.Optional[struct {
+			Name    string `json:"personName"`
+			Company string `json:"companyName"`
+		}] `json:"contact"`
 		Address struct {
-			Country string `json:"countryCode"`
+			Streets    carrierhttp.Optional[[]string] `json:"streetLines"`
+			City       carrierhttp.Optional[string]   `json:"city"`
+			State      carrierhttp.Optional[string]   `json:"stateOrProvinceCode"`
+			PostalCode carrierhttp.Optional[string]   `json:"postalCode"`
+			Country    string                         `json:"countryCode"`
 		} `json:"address"`
 	} `json:"recipientInformation"`
 	Service struct {
@@ -148,6 +156,16 @@ func (r trackResult) belongsTo(q carrier.Query) bool {
 		}
 	}
 	return !listed
+}
+
+// recipient is the address on the label, and not the one to which a parcel was redirected. Recorded responses have only
+// the city, the state and the country.
+func (r trackResult) recipient() *carrier.Address {
+	contact, a := r.Recipient.Contact.Value, r.Recipient.Address
+	return &carrier.Address{
+		Name: contact.Name, Company: contact.Company, Street1: strings.Join(a.Streets.Value, " "),
+		City: a.City.Value, State: a.State.Value, PostalCode: a.PostalCode.Value, Country: a.Country,
+	}
 }
 
 func (r trackResult) cancelled() bool { return r.Status.Code == statusCancelled }

@@ -1,6 +1,7 @@
 package shipengine
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -21,7 +22,7 @@ const (
 	maxPages = 20
 )
 
-// Find implements [carrier.Carrier]. It lists the labels of the stored shipment or, without a remote id, of the shipment
+// Find implements [carrier.Carrier]. It lists the labels of the stored shipment or, without a remote id, of the shipments
 // with the reference. Failed labels are ignored.
 //
 // An empty result counts as evidence that nothing was sold. A label is therefore an error if it is unreadable, still
@@ -40,26 +41,65 @@ func (a *Adapter) Find(ctx context.Context, q carrier.Query) ([]carrier.Label, e
 	return labels, nil
 }
 
-func (a *Adapter) find(ctx context.Context, q carrier.Query) ([]carrier.Label, error) {
-	id := q.RemoteID
-	if id == "" {
-		s, err := a.byReference(ctx, q.Reference)
+func (a *Adapter) find(ctx context.Context, q carrier.Query) (all []carrier.Label, _ error) {
+	if q.RemoteID != "" {
+		return a.findByID(ctx, q)
+	}
+	for _, id := range externalIDs(q.Reference) {
+		s, err := a.byReference(ctx, id)
 		switch {
 		case errors.Is(err, errNoShipment):
-			return nil, nil
+			return all, nil
 		case err != nil:
 			return nil, err
 		}
-		id = s.ShipmentID
+		labels, err := a.labelsOf(ctx, s.ShipmentID, q.Reference)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, withRecipient(labels, s)...)
+		if hasOrder(q) && !s.forOtherRecipient(q.Shipment) {
+			break
+		}
 	}
-	if !idPattern.MatchString(id) {
-		return nil, errors.New("the remote id is not a shipment of this carrier")
+	return all, nil
+}
+
+// findByID reads the shipment too if a label does not state its recipient.
+func (a *Adapter) findByID(ctx context.Context, q carrier.Query) ([]carrier.Label, error) {
+	labels, err := a.labelsOf(ctx, q.RemoteID, q.Reference)
+	if err != nil || !hasOrder(q) || !slices.ContainsFunc(labels, func(l carrier.Label) bool { return l.ShipTo == nil }) {
+		return labels, err
 	}
-	listed, err := a.listAll(ctx, id)
+	answer, err := a.client.Get(ctx, nil, "shipments", q.RemoteID)
 	if err != nil {
 		return nil, err
 	}
-	return a.readLabels(listed, id, q.Reference)
+	var s shipment
+	if answer.Status != http.StatusOK || !answer.Decode(&s) {
+		return nil, fmt.Errorf("reading the label's recipient: %w", answer.Err())
+	}
+	return withRecipient(labels, s), nil
+}
+
+func hasOrder(q carrier.Query) bool { return q.Shipment.ShipTo.Country != "" }
+
+func withRecipient(labels []carrier.Label, s shipment) []carrier.Label {
+	for i := range labels {
+		labels[i].ShipTo = cmp.Or(labels[i].ShipTo, s.ShipTo.plain())
+	}
+	return labels
+}
+
+func (a *Adapter) labelsOf(ctx context.Context, shipmentID, reference string) ([]carrier.Label, error) {
+	if !idPattern.MatchString(shipmentID) {
+		return nil, errors.New("the remote id is not a shipment of this carrier")
+	}
+	listed, err := a.listAll(ctx, shipmentID)
+	if err != nil {
+		return nil, err
+	}
+	return a.readLabels(listed, shipmentID, reference)
 }
 
 // listAll reads every page. As many labels must come as the carrier counts: one that moved from one

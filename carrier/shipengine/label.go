@@ -49,6 +49,9 @@ type wireLabel struct {
 	LabelDownload carrierhttp.Optional[*labelDownload] `json:"label_download"`
 	FormDownload  formDownload                         `json:"form_download"`
 	Errors        jsontext.Value                       `json:"errors"`
+
+	// ShipTo is missing in older versions.
+	ShipTo carrierhttp.Optional[*address] `json:"ship_to"`
 }
 
 // formDownload is read leniently, because a label with an unreadable link to its forms is still bought.
@@ -167,7 +170,7 @@ func (w wireLabel) cost() (carrier.Money, bool) {
 // have made it, where the label does not show it.
 func (w wireLabel) label(reference, currency string) carrier.Label {
 	if w.ExternalShipmentID != nil {
-		reference = *w.ExternalShipmentID
+		reference = referenceOf(*w.ExternalShipmentID, reference)
 	}
 	l := carrier.Label{
 		ID:         w.LabelID,
@@ -176,6 +179,9 @@ func (w wireLabel) label(reference, currency string) carrier.Label {
 		Service:    w.ServiceCode,
 		WeightG:    w.grams(),
 		Voided:     w.voided(),
+	}
+	if to := w.ShipTo.Value; to != nil {
+		l.ShipTo = to.plain()
 	}
 	cost, priced := w.cost()
 	// ShipEngine states 0 for a label that is billed later, or to another party.

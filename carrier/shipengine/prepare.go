@@ -31,7 +31,26 @@ const statusSold = "label_purchased"
 // Prepare implements [carrier.Preparer] by creating a shipment with the reference. ShipEngine refuses a duplicate reference
 // with an undocumented code. After any refusal, Prepare therefore looks the reference up, and reuses a shipment that
 // matches the order.
+//
+// A shipment of another recipient is never bought or changed, and the order takes its next external id. If that shipment is
+// sold, it could be the order's own with a rewritten address. It is therefore reported for review, unless the order has
+// already moved on from its first carrier key, as it does after that review.
 func (a *Adapter) Prepare(ctx context.Context, p carrier.Purchase) carrier.Preparation {
+	_, generation, _ := carrier.ParseKey(p.CarrierKey)
+	for _, p.Reference = range externalIDs(p.Reference) {
+		made := a.prepare(ctx, p)
+		if made.Refusal.Code != carrier.CodeOtherRecipient {
+			return made
+		}
+		if made.Sold && generation <= 1 {
+			return carrier.Preparation{Refusal: made.Refusal}
+		}
+	}
+	return refused(carrier.Rejected, codeTaken, "the carrier knows the reference with shipments of other recipients")
+}
+
+// prepare creates or reuses the shipment whose external id is p.Reference.
+func (a *Adapter) prepare(ctx context.Context, p carrier.Purchase) carrier.Preparation {
 	if len(p.Reference) > maxReference {
 		return refused(carrier.Rejected, codeTooLong, fmt.Sprintf("the carrier takes references of at most %d characters", maxReference))
 	}
@@ -98,6 +117,10 @@ func (a *Adapter) recover(ctx context.Context, p carrier.Purchase, refusal carri
 		blocked := carrierhttp.Blocked(err)
 		blocked.Code, blocked.Message = carrierhttp.CodeNoAnswer, "a shipment that may have been made could not be looked up"
 		return carrier.Preparation{Refusal: blocked}
+	case s.forOtherRecipient(p.Shipment):
+		taken := refused(carrier.Rejected, carrier.CodeOtherRecipient, "the reference belongs to a shipment of another recipient")
+		taken.Sold = s.ShipmentStatus == statusSold
+		return taken
 	}
 	rerouted := s
 	rerouted.CarrierID, rerouted.ServiceCode = a.cfg.CarrierID, p.Shipment.Service
@@ -139,26 +162,14 @@ func (a *Adapter) judgeShipment(p carrier.Purchase, s shipment) carrier.Preparat
 	return carrier.Preparation{RemoteID: s.ShipmentID}
 }
 
-// matches compares what a look-up of a label compares too; what the carrier does not show is not.
+// matches compares the fields that the carrier shows, except the recipient, which only an existing shipment can get wrong.
 func (a *Adapter) matches(p carrier.Purchase, s shipment) bool {
 	weighed, ordered := grams(s.Packages), grams(newParcels(p.Shipment))
 	return s.ExternalShipmentID == p.Reference &&
 		(s.CarrierID == "" || s.CarrierID == a.cfg.CarrierID) &&
 		(s.ServiceCode == "" || s.ServiceCode == p.Shipment.Service) &&
-		samePostalCode(s.ShipTo.PostalCode, p.Shipment.ShipTo.PostalCode) &&
 		(len(s.Packages) == 0 || len(s.Packages) == p.Shipment.PieceCount()) &&
 		(weighed == 0 || weighed == ordered)
-}
-
-// samePostalCode takes "97205-1234" for "97205", and "K1A 0B1" for "k1a0b1": a carrier that corrects
-// addresses makes one of the other.
-func samePostalCode(a, b string) bool {
-	a, b = plainPostalCode(a), plainPostalCode(b)
-	return strings.HasPrefix(a, b) || strings.HasPrefix(b, a)
-}
-
-func plainPostalCode(s string) string {
-	return strings.ToUpper(strings.NewReplacer("-", "", " ", "").Replace(s))
 }
 
 var errNoShipment = errors.New("the carrier has no shipment of the reference")

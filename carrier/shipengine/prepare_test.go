@@ -43,7 +43,10 @@ func TestPrepare(t *testing.T) {
 		"CannotBeLookedUp":    {map[string]string{create: "status 400", known: "status 500"}, "", carrier.NotBought, carrierhttp.CodeNoAnswer},
 		"ServiceUpdateFails":  {map[string]string{create: "status 400", known: with("usps_ground_advantage", "x")}, "", carrier.NotBought, "not_found"},
 		"CarrierUpdateFails":  {map[string]string{create: "status 400", known: with("se-5", "se-6")}, "", carrier.NotBought, "not_found"},
-		"TakenByAddress":      {map[string]string{create: "status 400", known: with("62701", "62702")}, "", carrier.Rejected, codeTaken},
+		"TakenByAddress": {
+			map[string]string{create: "status 400", known: strings.Replace(with("62701", "62702"), "pending", "label_purchased", 1)},
+			"", carrier.Rejected, carrier.CodeOtherRecipient,
+		},
 		"TakenByWeight":       {map[string]string{create: "status 400", known: with("51.20", "51.3")}, "", carrier.Rejected, codeTaken},
 		"OtherReferenceShown": {map[string]string{create: "status 400", known: with("REF1", "REF2")}, "", carrier.NotBought, carrierhttp.CodeNoAnswer},
 		"SoldAlready":         {map[string]string{create: "status 400", known: with("pending", "label_purchased")}, "se-1", "", ""},

@@ -27,17 +27,34 @@ func TestReferenceOfAnotherOrder(t *testing.T) {
 	t.Parallel()
 	a := newBench(t).Carrier.(*shipengine.Adapter)
 	require.NotEmpty(t, a.Prepare(t.Context(), order()).RemoteID)
-	for name, change := range map[string]func(*carrier.Shipment){
-		"Weight":  func(s *carrier.Shipment) { s.WeightG += 100 },
-		"Address": func(s *carrier.Shipment) { s.ShipTo.PostalCode = "97205" },
-	} {
-		other := order()
-		change(&other.Shipment)
-		made := a.Prepare(t.Context(), other)
-		require.Empty(t, made.RemoteID, name)
-		require.Equal(t, carrier.Rejected, made.Refusal.Outcome, name)
-		require.Equal(t, "reference_taken", made.Refusal.Code, name)
+	other := order()
+	other.Shipment.WeightG += 100
+	made := a.Prepare(t.Context(), other)
+	require.Empty(t, made.RemoteID)
+	require.Equal(t, carrier.Rejected, made.Refusal.Outcome)
+	require.Equal(t, "reference_taken", made.Refusal.Code)
+}
+
+func TestUnsoldShipmentOfAnotherRecipientIsLeftAlone(t *testing.T) {
+	t.Parallel()
+	a, theirs, ours := newBench(t).Carrier.(*shipengine.Adapter), order(), order()
+	ours.Shipment.ShipTo.Name, ours.Shipment.Service = "Bob Smith", "usps_priority_mail"
+	theirs.RemoteID = a.Prepare(t.Context(), theirs).RemoteID
+	ours.RemoteID = a.Prepare(t.Context(), ours).RemoteID
+	require.NotEqual(t, theirs.RemoteID, ours.RemoteID)
+	require.Equal(t, ours.RemoteID, a.Prepare(t.Context(), ours).RemoteID)
+	sold := a.Buy(t.Context(), ours)
+	require.Equal(t, carrier.Bought, sold.Outcome)
+
+	for _, q := range []carrier.Query{{Reference: ours.Reference, Shipment: ours.Shipment}, {Reference: ours.Reference}} {
+		found, err := a.Find(t.Context(), q)
+		require.NoError(t, err)
+		require.Len(t, found, 1)
+		require.Equal(t, []string{sold.Label.ID, ours.Reference}, []string{found[0].ID, found[0].Reference})
 	}
+	unchanged := a.Buy(t.Context(), theirs)
+	require.Equal(t, carrier.Bought, unchanged.Outcome)
+	require.False(t, carrier.OtherRecipient(*unchanged.Label, theirs.Shipment))
 }
 
 // TestSoldReferenceIsNotSoldAgain: whoever has lost the id of what was bought must not buy again.

@@ -130,6 +130,18 @@ func newAddress(a carrier.Address) address {
 	return w
 }
 
+// plain leaves out the placeholders of [newAddress].
+func (w address) plain() *carrier.Address {
+	a := &carrier.Address{Name: w.Name, Company: w.CompanyName, Street1: w.AddressLine1, Street2: w.AddressLine2, City: w.CityLocality, Country: w.CountryCode}
+	if w.PostalCode != noPostalCode {
+		a.PostalCode = w.PostalCode
+	}
+	if w.StateProvince != w.CountryCode {
+		a.State = w.StateProvince
+	}
+	return a
+}
+
 func newParcels(s carrier.Shipment) (list []parcels) {
 	for _, parcel := range s.Parcels() {
 		list = append(list, newParcel(parcel))

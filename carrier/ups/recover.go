@@ -34,6 +34,10 @@ type recovery struct {
 type recoveredLabel struct {
 	TrackingNo string    `json:"TrackingNumber"`
 	Image      wireImage `json:"LabelImage"`
+
+	// Only a candidate has a destination.
+	PostalCode carrierhttp.Optional[string] `json:"DestinationPostalCode"`
+	Country    carrierhttp.Optional[string] `json:"DestinationCountryCode"`
 }
 
 // recoverLabels calls Label Recovery. It returns at least one package for [carrierhttp.JoinPieces], or an error.
@@ -69,6 +73,9 @@ func (a *Adapter) recoverLabels(ctx context.Context, query object, reference str
 		if lead := clean(body.Found.Lead); i < len(body.Found.Labels) && trackingPattern.MatchString(lead) {
 			l.ID = lead
 		}
+		if to := (carrier.Address{PostalCode: found.PostalCode.Value, Country: found.Country.Value}); to != (carrier.Address{}) {
+			l.ShipTo = &to
+		}
 		parcel := found.Image.read(format)
 		l.Document = parcel.Label
 		labels, forms = append(labels, l), append(forms, parcel.Forms...)
@@ -80,8 +87,7 @@ func (a *Adapter) recoverLabels(ctx context.Context, query object, reference str
 	return labels, nil
 }
 
-// foundLabel has no price, because only a purchase states one. It has no address either: UPS shows
-// postal codes shortened or corrected, so they cannot be compared with the order.
+// foundLabel has no price, because only a purchase states one.
 func (a *Adapter) foundLabel(trackingNo, reference string) carrier.Label {
 	return carrier.Label{
 		ID: trackingNo, TrackingNo: trackingNo, Reference: reference,

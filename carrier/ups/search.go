@@ -32,7 +32,7 @@ func (a *Adapter) Search(ctx context.Context, q carrier.Query) ([]carrier.Label,
 func (a *Adapter) search(ctx context.Context, q carrier.Query) ([]carrier.Label, error) {
 	labels, recoveryErr := a.recoverByReference(ctx, q)
 	if recoveryErr == nil {
-		return a.addDocuments(ctx, q, labels), nil
+		return a.askRecipients(ctx, q, a.addDocuments(ctx, q, labels))
 	}
 	labels, trackingErr := a.track(ctx, q)
 	labels = a.addDocuments(ctx, q, labels)
@@ -81,7 +81,7 @@ func (a *Adapter) addDocuments(ctx context.Context, q carrier.Query, packages []
 		}
 		done = append(done, p)
 	}
-	return carrierhttp.JoinPieces(done)
+	return carrierhttp.JoinPieces(withRecipients(done, packages))
 }
 
 // afterVoid returns the labels of a reference that Label Recovery has reported as voided. Tracking
@@ -96,7 +96,7 @@ func (a *Adapter) afterVoid(q carrier.Query, tracked []carrier.Label) []carrier.
 }
 
 // Find implements [carrier.Carrier] with Label Recovery by reference. Only its "not found" proves
-// absence. Tracking is used only to name a voided label.
+// absence. Tracking is used only to name a voided label and to show a label's recipient.
 func (a *Adapter) Find(ctx context.Context, q carrier.Query) ([]carrier.Label, error) {
 	if a.cfg.Capabilities.Lookup == nil {
 		return nil, carrier.ErrNoLookup
@@ -104,7 +104,7 @@ func (a *Adapter) Find(ctx context.Context, q carrier.Query) ([]carrier.Label, e
 	labels, err := a.recoverByReference(ctx, q)
 	switch {
 	case err == nil:
-		return flagMissingForms(q.Shipment, carrierhttp.JoinPieces(labels)), nil
+		return a.askRecipients(ctx, q, flagMissingForms(q.Shipment, carrierhttp.JoinPieces(labels)))
 	case errors.Is(err, errNotFound) && !q.Since.IsZero() && time.Since(q.Since) > recoveryWindow: //nolint:forbidigo // UPS uses the real calendar.
 		return nil, fmt.Errorf("%w: it is older than the 30 days that UPS searches", carrier.ErrInconclusive)
 	case errors.Is(err, errNotFound):

@@ -43,6 +43,8 @@ type trackedPackage struct {
 
 	// Count is the number of packages in the shipment.
 	Count int `json:"packageCount"`
+
+	Addresses carrierhttp.Optional[[]packageAddress] `json:"packageAddress"`
 }
 
 type trackedReference struct {
@@ -97,6 +99,7 @@ func (a *Adapter) trackedLabels(shipments []trackedShipment, reference string) (
 					l.ID = first.TrackingNo
 				}
 				l.Voided = p.Status.voided() || len(p.Activity) > 0 && p.Activity[0].Status.voided()
+				l.ShipTo = p.recipient()
 				labels = append(labels, l)
 			}
 		}

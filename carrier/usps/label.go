@@ -31,6 +31,27 @@ type wireLabel struct {
 	Duties carrierhttp.Optional[duties] `json:"prepaidDutiesTaxesFees"`
 
 	Commitment carrierhttp.Lenient[commitment] `json:"commitment"`
+
+	To carrierhttp.Optional[*labelAddress] `json:"labelAddress"`
+}
+
+// labelAddress is the recipient as USPS has standardised it, at home or abroad.
+type labelAddress struct {
+	address
+
+	Province   string `json:"province"`
+	PostalCode string `json:"postalCode"`
+	Country    string `json:"countryISOAlpha2Code"`
+}
+
+func (a *labelAddress) plain() *carrier.Address {
+	if a == nil {
+		return nil
+	}
+	return &carrier.Address{
+		Name: strings.TrimSpace(a.FirstName + " " + a.LastName), Company: a.Firm, Street1: a.Street, Street2: a.Secondary,
+		City: a.City, State: cmp.Or(a.State, a.Province), PostalCode: cmp.Or(a.ZIP, a.PostalCode), Country: a.Country,
+	}
 }
 
 type tracking struct {
@@ -104,6 +125,7 @@ func (w wireLabel) label(reference string, s carrier.Shipment) carrier.Label {
 		Document:    w.document(s.Format),
 		Forms:       w.forms(),
 		Delivery:    w.Commitment.Value.delivery(),
+		ShipTo:      w.To.Value.plain(),
 	}
 	if prepaysDuties(s) && !w.prepaid() {
 		l.Warning = carrier.WarningDutiesNotPrepaid

@@ -71,6 +71,7 @@ func TestLabelOfAnAnswer(t *testing.T) {
 		Cost:        carrier.Money{Cents: 645, Currency: "USD"},
 		Document:    carrier.Document{Format: carrier.PDF, Content: []byte("%PDF-")},
 		Fees:        []carrier.Fee{{Name: "Nonstandard Length", Cents: 235}},
+		ShipTo:      &carrier.Address{Name: "Ada", PostalCode: "97205"},
 	}, *label)
 }
 

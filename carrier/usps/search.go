@@ -3,6 +3,7 @@ package usps
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"waybill/carrier"
@@ -15,8 +16,8 @@ const maxSearchKeys = 12
 // It asks for a reprint under each key that the purchase may have had. A miss proves nothing, because the order may
 // have been sent under yet another key.
 //
-// Only a hit uses one of a label's three reprints, and the search stops at the first. If USPS knows a key but will
-// not print its label again, the error is [carrier.ErrInconclusive].
+// Only a hit uses one of a label's three reprints, and the search stops at the order's own label. If USPS knows a key
+// but will not print its label again, the error is [carrier.ErrInconclusive].
 func (a *Adapter) Search(ctx context.Context, q carrier.Query) (found []carrier.Label, _ error) {
 	if a.cfg.Capabilities.Search == nil {
 		return nil, carrier.ErrNoLookup
@@ -28,8 +29,8 @@ func (a *Adapter) Search(ctx context.Context, q carrier.Query) (found []carrier.
 		case errors.Is(err, errUnknownKey):
 		case err != nil:
 			return found, err
-		case labels[0].Voided: // The order may have been bought again under a later key.
-			found = labels
+		case labels[0].Voided, carrier.OtherRecipient(labels[0], q.Shipment): // The order may have been bought under a later key.
+			found = append(slices.DeleteFunc(found, func(l carrier.Label) bool { return l.Voided }), labels...)
 		default:
 			return append(found, labels...), nil
 		}

@@ -18,10 +18,17 @@ type Evidence struct {
 	// Label is what is known of the label, if exactly one was shown. Its cost has no currency unless it was stated.
 	// Its service is empty unless it differs from the order's.
 	Label carrier.Label
+
+	// OtherRecipient is true if the carrier has ever shown another recipient's label under the order's reference. An invoice or
+	// a shipping history then cannot tell which label is the order's.
+	OtherRecipient bool
 }
 
 // NewEvidence reads an order's timeline and findings.
 func NewEvidence(timeline []query.TimelineEntry, findings []reconcile.Finding) (e Evidence) {
+	if e.OtherRecipient = slices.ContainsFunc(timeline, ofOtherRecipient); e.OtherRecipient {
+		timeline, findings = slices.DeleteFunc(slices.Clone(timeline), ofOtherRecipient), nil
+	}
 	var label carrier.Label
 	for _, l := range shownLabels(timeline, findings) {
 		if name := cmp.Or(l.TrackingNo, l.ID); !slices.Contains(e.Sighted, name) {
@@ -56,6 +63,8 @@ func shownLabels(timeline []query.TimelineEntry, findings []reconcile.Finding) (
 	}
 	return labels
 }
+
+func ofOtherRecipient(e query.TimelineEntry) bool { return e.CarrierCode == carrier.CodeOtherRecipient }
 
 // dismisses reports whether the labels before an entry are dealt with.
 func dismisses(e query.TimelineEntry) bool {

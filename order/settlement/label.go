@@ -51,6 +51,8 @@ func (m *matcher) fromRows(o order, e Entry, all []history.Row) Entry {
 	mains := distinct(rows, func(row history.Row) string { return row.MainNo })
 	has := func(fault func(history.Row) bool) bool { return slices.ContainsFunc(rows, fault) }
 	switch {
+	case o.evidence.OtherRecipient:
+		return e.leave(Ambiguous, "The carrier has a label for another recipient under this reference."+alone)
 	case len(rows) == 0:
 		return e.leave(Voided, "The file shows the label as voided, refunded or failed."+alone)
 	case has(func(row history.Row) bool { return len(row.References) > 1 }):

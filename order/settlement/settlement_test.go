@@ -164,6 +164,9 @@ func TestHistoryOutcomes(t *testing.T) {
 	settled(add("^conflict .* "+number(14), number(13)+",6.00,,", number(14)+",6.00,,"), 13)
 	add("^skipped This label belongs to another", number(12)+",6.00,,")
 	add("^not in the file$")
+	b.exec(`
+		INSERT INTO carrier_calls (intent_id, kind, outcome, reason, carrier_code)
+		VALUES ($1, 'buy', 'rejected', 'label_for_another_recipient', 'other_recipient')`, add("^ambiguous .* another recipient", number(20)+",6.00,,").ID)
 	b.exec(`UPDATE label_intents SET settled_by = 'lookup' WHERE intent_id = $1`, add("^skipped .* still checking", number(15)+",6.00,,").ID)
 	elsewhere, fallback := b.doubtful("fedex"), b.doubtful("fedex", "ups")
 	want[elsewhere.ID], want[fallback.ID] = "^skipped .* different account", "^bought The order was last sent to fedex, but this is the history of ups.$"

@@ -12,6 +12,9 @@ const CodeUnusable = "unusable_label"
 
 // ConcludeCall interprets the result of a purchase call. before does not include this call.
 func ConcludeCall(before Progress, res carrier.Result, caps carrier.Capabilities, policy Policy) Conclusion {
+	if res.Code == carrier.CodeOtherRecipient {
+		return concludeCallForOther(res)
+	}
 	if res.Outcome == carrier.Bought && (!Storable(res.Label) || res.Label.Failure != "" || before.IsDismissed(*res.Label)) {
 		res = carrier.Result{Outcome: carrier.Unknown, Code: CodeUnusable, Label: res.Label}
 	}

@@ -14,12 +14,24 @@ func ConcludeLookup(
 	before Progress, ship carrier.Shipment, ref string,
 	found []carrier.Label, err error, lookup carrier.Lookup, policy Policy,
 ) Conclusion {
+	own, others := splitByRecipient(ship, before.OtherRecipients, found)
+	var c Conclusion
 	switch {
 	case err != nil:
 		return concludeFailedLookup(before, err, lookup, policy)
-	case len(found) == 0:
+	case len(own) > 0:
+		c = concludeFound(before, ship, ref, own)
+	case len(others) > 0:
+		c = concludeLookupOfOthers(before, lookup, policy)
+	default:
 		return concludeEmptyLookup(before, lookup, policy)
 	}
+	c.Evidence = append(others, c.Evidence...)
+	return c
+}
+
+// concludeFound interprets the labels of a lookup that are not another recipient's.
+func concludeFound(before Progress, ship carrier.Shipment, ref string, found []carrier.Label) Conclusion {
 	label, reason := choose(ship, ref, found)
 	var rows []Evidence
 	live := 0

@@ -265,7 +265,7 @@ func TestConcludeLookup(t *testing.T) {
 		"another reference":            {other(func(l *carrier.Label) { l.Reference = "WB2" }), end{InDoubt, SettledByPerson, LookupFoundOther, 0, Stop}, ""},
 		"another service":              {other(func(l *carrier.Label) { l.Service = "express" }), end{InDoubt, SettledByPerson, LookupFoundOther, 0, Stop}, ""},
 		"another weight":               {other(func(l *carrier.Label) { l.WeightG = 501 }), end{InDoubt, SettledByPerson, LookupFoundOther, 0, Stop}, ""},
-		"another address":              {other(func(l *carrier.Label) { l.ShipTo.PostalCode = "1" }), end{InDoubt, SettledByPerson, LookupFoundOther, 0, Stop}, ""},
+		"another address":              {other(func(l *carrier.Label) { l.ShipTo.PostalCode = "1" }), end{InDoubt, SettledByLookup, OtherRecipient, 0, Later}, ""},
 		"an address written otherwise": {other(func(l *carrier.Label) { l.ShipTo.PostalCode = " 625-65" }), end{Purchased, "", FoundByLookup, 1, Stop}, "L1"},
 		"no tracking number":           {other(func(l *carrier.Label) { l.TrackingNo = "" }), end{InDoubt, SettledByPerson, LookupFoundOther, 0, Stop}, ""},
 		"too dear":                     {other(func(l *carrier.Label) { l.Cost.Cents = 1001 }), end{InDoubt, SettledByPerson, LookupOverPrice, 0, Stop}, ""},

@@ -71,6 +71,9 @@ type Pursuit struct {
 	// Dismissed lists, by [LabelKey], the labels that an operator knew of when ordering another call. They are not voided,
 	// because the operator may have used them.
 	Dismissed []string
+
+	// OtherRecipients is as in [Progress].
+	OtherRecipients []string
 }
 
 // PursuitConclusion is the result of one search of a [Pursuit].
@@ -79,12 +82,22 @@ type PursuitConclusion struct {
 	Found  *carrier.Label
 	Reason Reason
 
+	// Others has an entry for each label of another recipient that was not known before.
+	Others []Evidence
+
 	// Again is the delay before the next search. Zero ends the pursuit.
 	Again time.Duration
 }
 
 // Conclude interprets the result of a search. inconclusive is true if the carrier has scanned one of the labels.
 func (p Pursuit) Conclude(ship carrier.Shipment, ref string, found []carrier.Label, inconclusive bool) PursuitConclusion {
+	own, others := splitByRecipient(ship, p.OtherRecipients, found)
+	c := p.concludeOwn(ship, ref, own, inconclusive)
+	c.Others = slices.DeleteFunc(others, func(e Evidence) bool { return slices.Contains(p.OtherRecipients, e.Label.TrackingNo) })
+	return c
+}
+
+func (p Pursuit) concludeOwn(ship carrier.Shipment, ref string, found []carrier.Label, inconclusive bool) PursuitConclusion {
 	stored := func(l carrier.Label) bool {
 		return slices.Contains(p.Stored, l.TrackingNo) ||
 			slices.ContainsFunc(l.Pieces, func(piece carrier.LabelPiece) bool { return slices.Contains(p.Stored, piece.TrackingNo) })

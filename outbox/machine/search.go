@@ -51,6 +51,9 @@ type Search struct {
 	// Seen lists the tracking numbers that responses have shown, and Dismissed the labels, by
 	// [LabelKey], that have been dealt with. The two do not overlap.
 	Seen, Dismissed []string
+
+	// OtherRecipients is as in [Progress]. Seen leaves these labels out.
+	OtherRecipients []string
 }
 
 // SearchConclusion is the change that one step of a search makes.
@@ -64,9 +67,10 @@ type SearchConclusion struct {
 	Matched bool
 }
 
-// Live returns the labels of a search that are neither cancelled nor dismissed.
-func (s Search) Live(found []carrier.Label) []carrier.Label {
-	return slices.DeleteFunc(slices.Clone(found), func(l carrier.Label) bool { return l.Voided || s.dismissed(l) })
+// Live returns the labels of a search that are not cancelled, dismissed or another recipient's.
+func (s Search) Live(ship carrier.Shipment, found []carrier.Label) []carrier.Label {
+	own, _ := splitByRecipient(ship, s.OtherRecipients, found)
+	return slices.DeleteFunc(own, func(l carrier.Label) bool { return l.Voided || s.dismissed(l) })
 }
 
 func (s Search) dismissed(l carrier.Label) bool { return slices.Contains(s.Dismissed, LabelKey(l)) }
@@ -76,10 +80,16 @@ func (s Search) dismissed(l carrier.Label) bool { return slices.Contains(s.Dismi
 func ConcludeSearch(
 	s Search, ship carrier.Shipment, ref string, found []carrier.Label, err error, caps carrier.Search, policy Policy,
 ) SearchConclusion {
-	live := s.Live(found)
+	live := s.Live(ship, found)
+	found, others := splitByRecipient(ship, s.OtherRecipients, slices.DeleteFunc(slices.Clone(found), s.dismissed))
+	if len(live) == 0 && len(others) > 0 && !errors.Is(err, carrier.ErrInconclusive) { // The order's own label may still appear.
+		c := s.concludeMiss(policy, others[0])
+		c.Evidence = slices.Insert(c.Evidence, 1, others[1:]...)
+		return c
+	}
 	if len(live) == 0 {
 		miss := Evidence{Kind: "find", Outcome: "none", Reason: SearchFoundNone}
-		if i := slices.IndexFunc(found, func(l carrier.Label) bool { return l.Voided && !s.dismissed(l) }); i >= 0 {
+		if i := slices.IndexFunc(found, func(l carrier.Label) bool { return l.Voided }); i >= 0 {
 			miss.Outcome, miss.Reason, miss.Label = "found_void", LookupFoundVoided, &found[i]
 		} else if err != nil {
 			miss.Outcome, miss.Reason, miss.Message = "failed", LookupFailed, err.Error()
@@ -89,7 +99,7 @@ func ConcludeSearch(
 		}
 		if errors.Is(err, carrier.ErrInconclusive) { // A label exists, but another search would not deliver it either.
 			c := s.end(LookupInconclusive)
-			c.Evidence = []Evidence{miss}
+			c.Evidence = append(others, miss)
 			return c.noted("review")
 		}
 		return s.concludeMiss(policy, miss)
@@ -111,6 +121,7 @@ func ConcludeSearch(
 		c = s.wait(CancellingLostLabel, minCancelPoll, policy)
 		c.Label, c.LearnedBy, c.LostNo = label, LearnedByLookup, s.Lost+1
 	}
+	c.Evidence = others
 	for i := range live {
 		c.Evidence = append(c.Evidence, Evidence{Kind: "find", Outcome: "found", Reason: c.Reason, Label: &live[i]})
 	}
@@ -186,6 +197,7 @@ func (s Search) concludeMiss(policy Policy, miss Evidence) SearchConclusion {
 	case s.Locating && s.SettledBy != SettledByPerson: // A person could not tell yet whether another account has the label.
 		policy.ReviewAfter = s.Elapsed + locatingRecheck
 	case miss.Reason == SearchRefused: // Unlike an outage, this would also keep a pursuit from ever finding the first label.
+	case miss.Reason == OtherRecipient: // A person must first rule out that the label is the order's own.
 	case s.RiskDue(policy) && s.Affordable:
 		return s.shipAnyway(miss)
 	case s.RiskDue(policy):
@@ -201,6 +213,9 @@ func (s Search) searchAgain(policy Policy, result Evidence) SearchConclusion {
 	i := slices.IndexFunc(searchSchedule, func(at time.Duration) bool { return at > s.Elapsed })
 	if i < 0 {
 		c := s.end(SearchesSpent)
+		if result.Reason == OtherRecipient {
+			c.Reason = OtherRecipient
+		}
 		c.Evidence = []Evidence{result}
 		return c.noted("review")
 	}

@@ -150,6 +150,9 @@ type Progress struct {
 	// and those that were discarded after a search.
 	Dismissed []string
 
+	// OtherRecipients lists the tracking numbers of the labels that the carrier has shown to be another recipient's.
+	OtherRecipients []string
+
 	// Cancelled and BuyBy withdraw the order: no new purchase starts. BuyBy may be zero.
 	Cancelled bool
 	BuyBy     time.Time

@@ -117,7 +117,7 @@ func (a *Attempt) buy(ctx context.Context) carrier.Result {
 	if a.quoteMissing {
 		res = machine.RequirePrice(res, a.Order.Shipment)
 	}
-	return sanitise(machine.RequirePieces(res, a.Order.Shipment))
+	return sanitise(machine.RequirePieces(machine.RequireRecipient(res, a.Order.Shipment), a.Order.Shipment))
 }
 
 // purchase returns the order as the carrier gets it. Every repeat of an open call has the same key and bytes.

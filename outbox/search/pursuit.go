@@ -94,6 +94,7 @@ func loadPursuit(ctx context.Context, db querier, intentID uuid.UUID, condition 
 			SELECT FROM carrier_calls AS c WHERE c.intent_id = i.intent_id AND c.reason = 'settled_by_hand' AND c.outcome <> 'not_bought_try_again'
 		)`, &p.MayBeInUse),
 		columns.Read("ARRAY("+settle.DismissedLabels("risk.intent_id")+")", &p.Dismissed),
+		columns.Read("ARRAY("+settle.OtherRecipients("risk.intent_id")+")", &p.OtherRecipients),
 		columns.Read("EXISTS (SELECT FROM labels AS l WHERE l.label_id = i.label_id AND l.learned_by = 'call')", &p.deliveredByCall),
 	}
 	err := selected.Scan(db.QueryRow(ctx, `
@@ -187,6 +188,15 @@ func lockPursuits(ctx context.Context, tx pgx.Tx, intentID uuid.UUID) error {
 
 // save stores the conclusion of a step, and its label if it has found one.
 func (p *pursuit) save(ctx context.Context, tx pgx.Tx, x Extra, record Recorder) error {
+	for _, e := range x.Others {
+		_, err := tx.Exec(ctx, `
+			INSERT INTO carrier_calls (intent_id, kind, outcome, reason, carrier_code, carrier_label_id, tracking_no)
+			VALUES ($1, $2, $3, $4, $5, $6, $7)`,
+			p.intentID, e.Kind, e.Outcome, string(e.Reason), e.Code, carrier.Sanitise(e.Label.ID), carrier.Sanitise(e.Label.TrackingNo))
+		if err != nil {
+			return err
+		}
+	}
 	var trackingNo *string
 	if x.Found != nil {
 		trackingNo = &x.Found.TrackingNo

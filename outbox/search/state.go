@@ -92,6 +92,7 @@ func load(ctx context.Context, db querier, intentID uuid.UUID) (*state, error) {
 		columns.Read("(SELECT count(*) FROM labels AS lost WHERE lost.intent_id = i.intent_id AND lost.lost_no > 0)", &s.Lost),
 		columns.Read("ARRAY("+settle.SeenLabels("i.intent_id")+")", &s.Seen),
 		columns.Read("ARRAY("+settle.DismissedLabels("i.intent_id")+")", &s.Dismissed),
+		columns.Read("ARRAY("+settle.OtherRecipients("i.intent_id")+")", &s.OtherRecipients),
 	)
 	err := selected.Scan(db.QueryRow(ctx, `
 		SELECT `+selected.SQL()+`

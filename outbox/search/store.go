@@ -59,7 +59,7 @@ func (st Store) save(ctx context.Context, before *state, r result) (concl machin
 			return err
 		}
 		if !s.current {
-			late, err = endObsolete(ctx, tx, s, r.found)
+			late, err = endObsolete(ctx, tx, s, r)
 			return err
 		}
 		st.adjust(s, before.late)
@@ -126,13 +126,13 @@ func (st Store) schedule(ctx context.Context, tx pgx.Tx, s *state, c machine.Sea
 // endObsolete ends the search of an intent that has been settled. Labels that it found in the meantime
 // are recorded like late responses, which stops a retry that has not begun and informs reconciliation.
 // They are returned and not voided, because one of them may be the retry's own label.
-func endObsolete(ctx context.Context, tx pgx.Tx, s *state, found []carrier.Label) (late []carrier.Label, err error) {
+func endObsolete(ctx context.Context, tx pgx.Tx, s *state, r result) (late []carrier.Label, err error) {
 	reason := "lost_lease"
 	if s.finished {
 		reason = "too_late"
 	}
 	batch := &pgx.Batch{}
-	for _, l := range s.Live(found) {
+	for _, l := range s.Live(r.ship, r.found) {
 		batch.Queue(`
 			INSERT INTO carrier_calls (intent_id, kind, outcome, reason, carrier_label_id, tracking_no)
 			SELECT $1, 'buy', 'bought', $2, $3, $4

@@ -23,11 +23,11 @@ func DismissedLabels(intentID string) string {
 		SELECT ` + labelKey + ` FROM labels AS c WHERE c.intent_id = ` + intentID + ` AND c.lost_no > 0`
 }
 
-// SeenLabels selects the tracking numbers of the live labels in the timeline that are not dismissed.
+// SeenLabels selects the tracking numbers of the live labels in the timeline that are neither dismissed nor another recipient's.
 func SeenLabels(intentID string) string {
 	return `SELECT seen.tracking_no FROM (
 		SELECT c.tracking_no, ` + labelKey + ` AS key FROM carrier_calls AS c
-		WHERE c.intent_id = ` + intentID + ` AND c.tracking_no IS NOT NULL AND c.outcome <> 'found_void'
+		WHERE c.intent_id = ` + intentID + ` AND c.tracking_no IS NOT NULL AND c.outcome <> 'found_void' AND NOT ` + OfOtherRecipient + `
 	) AS seen WHERE seen.key <> ALL (ARRAY(` + DismissedLabels(intentID) + `))`
 }
 
@@ -40,8 +40,10 @@ func sold(intentID, condition string) string {
 	)`
 }
 
-// SoldLate is true if an attempt that had lost its lease reported a label that is not dismissed.
-func SoldLate(intentID string) string { return sold(intentID, `c.reason = 'lost_lease'`) }
+// SoldLate is true if an attempt that had lost its lease reported a label that is neither dismissed nor another recipient's.
+func SoldLate(intentID string) string {
+	return sold(intentID, `c.reason = 'lost_lease' AND NOT `+OfOtherRecipient)
+}
 
 // keyUsedUp is true if the current carrier key can only replay a known label or a key mismatch, or a
 // voided label that has no number by which to recognise it. Attempts that lost their lease are ignored,

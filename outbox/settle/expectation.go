@@ -35,6 +35,9 @@ type expectation struct {
 
 	// sold has the services of those labels that are not for the ordered one.
 	sold map[string]string
+
+	// others has the tracking numbers of other recipients' labels under the order's reference, and "" if one is not known.
+	others []string
 }
 
 // account describes the seller of a label.
@@ -117,9 +120,9 @@ func loadExpectation(ctx context.Context, tx pgx.Tx, intentID uuid.UUID, known a
 			)
 			FROM carrier_calls AS c
 			WHERE c.intent_id = i.intent_id AND c.kind IN ('buy', 'find') AND c.tracking_no IS NOT NULL
-		)
+		), ARRAY(SELECT coalesce(c.tracking_no, '') FROM carrier_calls AS c WHERE c.intent_id = i.intent_id AND `+OfOtherRecipient+`)
 		FROM label_intents AS i
-		WHERE i.intent_id = $1`, intentID).Scan(&seller, &request, &choices, &e.sold, &e.shown)
+		WHERE i.intent_id = $1`, intentID).Scan(&seller, &request, &choices, &e.sold, &e.shown, &e.others)
 	if err != nil {
 		return e, fmt.Errorf("reading the order: %w", err)
 	}

@@ -36,6 +36,10 @@ func (e expectation) warnings(l *carrier.Label) (warnings []string) {
 func (e expectation) checkNumber(number string) string {
 	_, shown := e.shown[number]
 	switch err := trackingno.Check(e.kind, number); {
+	case slices.Contains(e.others, number):
+		return fmt.Sprintf("The carrier states that label %s is for another recipient. Record it only if its address is this order's.", number)
+	case !shown && slices.Contains(e.others, ""):
+		return fmt.Sprintf("The carrier has a label for another recipient under this reference. Record %s only if its address is this order's.", number)
 	case shown, err == nil:
 		return ""
 	case errors.Is(err, trackingno.ErrCheckDigit):

@@ -133,7 +133,8 @@ func decide(ctx context.Context, tx pgx.Tx, s Settlement, d *Decision) (carrierN
 		SELECT
 			$3 IN (0, i.attempts), i.settled_by IS NOT DISTINCT FROM 'person',
 			EXISTS (SELECT FROM carrier_calls AS c WHERE c.intent_id = i.intent_id AND c.lease_token = $2),
-			CASE WHEN i.called_with_key THEN `+keyUsedUp("i.intent_id")+` ELSE `+sold("i.intent_id", "true")+` END,
+			CASE WHEN i.called_with_key THEN `+keyUsedUp("i.intent_id")+` ELSE `+sold("i.intent_id", "true")+` END
+				OR `+keyOfOtherRecipient("i.intent_id")+`,
 			-- The label is dated at the call, as it is on the carrier's invoice.
 			coalesce(i.first_called_at, clock_timestamp()), i.carrier, i.pieces
 		FROM label_intents AS i

@@ -2,6 +2,7 @@ package evaluate
 
 import (
 	"waybill/internal/columns"
+	"waybill/outbox/settle"
 	"waybill/reconcile"
 )
 
@@ -44,6 +45,7 @@ func (e *evaluation) checkOtherPurchases() step {
 		) AS l
 		WHERE l.carrier = @carrier
 			AND l.bought_at < @end
+			AND NOT `+settle.OfOtherRecipient+`
 			AND (
 				c.kind = 'buy' AND c.outcome = 'bought' AND (
 					s.label_id IS NOT NULL

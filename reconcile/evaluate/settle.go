@@ -93,6 +93,8 @@ const provedQuery = `
 			SELECT 1 FROM carrier_calls c
 			WHERE c.intent_id = n.intent_id AND c.kind = 'settle' AND c.outcome = 'not_bought_try_again'
 		)
+		-- Another database uses this reference too, so the line may be for its label.
+		AND NOT EXISTS (SELECT 1 FROM carrier_calls c WHERE c.intent_id = n.intent_id AND ` + settle.OfOtherRecipient + `)
 		-- Two intents that claim one number are both left in doubt.
 		AND NOT EXISTS (SELECT 1 FROM named o WHERE o.tracking_no = n.tracking_no AND o.intent_id <> n.intent_id)
 	ORDER BY n.intent_id`

@@ -42,6 +42,7 @@ func TestFedExSearchFollowsAReplacement(t *testing.T) {
 			return carrier.Label{
 				ID: l.ID, TrackingNo: l.TrackingNo, Reference: "REF1", Service: service,
 				Cost: carrier.Money{Currency: "USD"}, CostUnknown: true, Voided: voided,
+				ShipTo: &carrier.Address{City: "Springfield", State: "IL", Country: "US"},
 			}
 		}
 		require.Empty(t, search())

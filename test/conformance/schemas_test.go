@@ -57,7 +57,7 @@ func traffic(t *testing.T, kind string) []accounts.Exchange {
 		_, err = c.Rates(t.Context(), s)
 		require.NoError(t, err)
 		label := bought(t, set.Buy(t.Context(), kind, s))
-		_, _ = c.Find(t.Context(), carrier.Query{Reference: label.Reference})
+		_, _ = c.Find(t.Context(), carrier.Query{Reference: label.Reference, Shipment: s})
 		document(t, c, label, s.Format)
 		c.Void(t.Context(), carrier.VoidRequest{LabelID: label.ID})
 	}

@@ -72,6 +72,7 @@ func TestUPSSearchShowsVoidedAndSeveralLabels(t *testing.T) {
 	first := bought(t, c.Buy(t.Context(), p))
 	c.Void(t.Context(), carrier.VoidRequest{LabelID: first.ID})
 	voided := carrier.Label{ID: first.ID, TrackingNo: first.ID, Reference: "REF1", Cost: carrier.Money{Currency: "USD"}, CostUnknown: true, Voided: true}
+	voided.ShipTo = &carrier.Address{Name: s.ShipTo.Name, Company: s.ShipTo.Name, City: "Springfield", State: "IL", PostalCode: "62701", Country: "US"}
 	found, err := searchUPS(t, set, "REF1", s)
 	require.NoError(t, err)
 	require.Equal(t, []carrier.Label{voided}, found)

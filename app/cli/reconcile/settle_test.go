@@ -224,6 +224,7 @@ func TestALabelThatTheCarrierShowedOtherwiseIsNotSettledWith(t *testing.T) {
 		"AnotherShipment":        {"find", "found", "lookup_found_another_shipment", "", 840, "in_doubt"},
 		"AnotherService":         {"buy", "unknown", "outcome_unknown", "wrong_service", 840, "in_doubt"},
 		"AnotherServiceUnpriced": {"buy", "unknown", "outcome_unknown", "wrong_service", nil, "in_doubt"},
+		"AnotherRecipient":       {"buy", "unknown", "label_for_another_recipient", "other_recipient", nil, "in_doubt"},
 		"NotReadable":            {"buy", "unknown", "outcome_unknown", "malformed_answer", nil, "purchased"},
 		"GoodButTheLeaseWasLost": {"buy", "bought", "lost_lease", "", 840, "purchased"},
 	} {

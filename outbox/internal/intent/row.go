@@ -163,6 +163,7 @@ func (r *Row) columns() columns.List {
 		// Most intents have no calls yet, and skip these subqueries.
 		columns.Read("CASE WHEN i.calls > 0 THEN "+settle.SoldLate("i.intent_id")+" ELSE false END", &p.Sold),
 		columns.Read("CASE WHEN i.calls > 0 THEN ARRAY("+settle.DismissedLabels("i.intent_id")+") END", &p.Dismissed),
+		columns.Read("CASE WHEN i.calls > 0 THEN ARRAY("+settle.OtherRecipients("i.intent_id")+") END", &p.OtherRecipients),
 	})
 }
 

@@ -652,7 +652,10 @@ components:
         status: {enum: [active, voided], default: active, description: A lookup must mark voided labels.}
         ship_to:
           $ref: "#/components/schemas/Address"
-          description: Only in a lookup. Waybill compares the postal code with the order's.
+          description: |
+            Whatever the carrier states about the recipient, even if that is only a city. Do not copy it from the order. Give it in a
+            lookup, and in the response to a purchase if the carrier may replay one. Waybill allows for corrections of the address,
+            and neither delivers nor voids a label that is for another recipient.
     LabelPiece:
       type: object
       required: [tracking_no]

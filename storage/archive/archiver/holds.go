@@ -29,7 +29,7 @@ const orderHold = `CASE
 	WHEN EXISTS (
 		SELECT FROM carrier_calls AS c
 		WHERE c.intent_id = i.intent_id AND c.kind IN ('buy', 'find') AND c.outcome IN ('bought', 'unknown', 'found')
-			AND coalesce(c.carrier_label_id, c.tracking_no) IS NOT NULL
+			AND coalesce(c.carrier_label_id, c.tracking_no) IS NOT NULL AND c.carrier_code <> 'other_recipient'
 			AND NOT EXISTS (
 				SELECT FROM labels AS l WHERE l.intent_id = c.intent_id AND (l.carrier_label_id = c.carrier_label_id OR l.tracking_no = c.tracking_no) OFFSET 0
 			)

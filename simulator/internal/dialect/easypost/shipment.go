@@ -8,6 +8,7 @@ import (
 	"strings"
 	"time"
 
+	"waybill/simulator/internal/core"
 	"waybill/simulator/internal/ledger"
 	"waybill/simulator/internal/render"
 	"waybill/simulator/internal/tariff"
@@ -225,6 +226,7 @@ func purchased(r *http.Request, charge ledger.Record) shipment {
 }
 
 func withLabel(r *http.Request, sh shipment, charge ledger.Record) shipment {
+	core.Correct(sh.ToAddress.Street1, sh.ToAddress.Street2, sh.ToAddress.City, sh.ToAddress.Zip)
 	sh.UpdatedAt = charge.At
 	sh.Reference = nilIfEmpty(charge.Reference)
 	sh.TrackingCode = nilIfEmpty(charge.TrackingNo)

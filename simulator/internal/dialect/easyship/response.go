@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"time"
 
+	"waybill/simulator/internal/core"
 	"waybill/simulator/internal/ledger"
 	"waybill/simulator/internal/render"
 	"waybill/simulator/internal/tariff"
@@ -99,6 +100,8 @@ func newShipment(r *http.Request, charge ledger.Record, withDocuments bool) ship
 		}
 	}
 	stored.OrderData.PlatformOrderNumber = charge.Reference
+	to := stored.DestinationAddress
+	core.Correct(&to.Line1, &to.Line2, &to.City, &to.PostalCode)
 	sh := shipment{
 		EasyshipShipmentID: charge.LabelID,
 		ShipmentState:      "created",
@@ -110,7 +113,7 @@ func newShipment(r *http.Request, charge ledger.Record, withDocuments bool) ship
 		Courier:            courier{charge.Order.Service, "Courier"},
 		OrderData:          stored.OrderData,
 		OriginAddress:      stored.OriginAddress,
-		DestinationAddress: stored.DestinationAddress,
+		DestinationAddress: to,
 		Parcels:            stored.Parcels,
 		Rates: []courierRate{
 			rate("7a1e0b6c-0000-4000-8000-00000000000a", "Another", 199),

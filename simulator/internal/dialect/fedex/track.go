@@ -143,10 +143,11 @@ func (s *server) trackRow(trackingNo string, scans bool) wire.Object {
 	} else if len(pieces) > 1 {
 		additional["packageIdentifiers"] = []wire.Object{{"type": "STANDARD_MPS", "values": pieces[:1]}}
 	}
+	to := core.Recipient(charge)
 	row := wire.Object{
 		"additionalTrackingInfo": additional,
 		"packageDetails":         wire.Object{"sequenceNumber": strconv.Itoa(slices.Index(pieces, trackingNo) + 1), "count": strconv.Itoa(len(pieces))},
-		"recipientInformation":   wire.Object{"address": wire.Object{"countryCode": charge.Order.ShipTo.Country}},
+		"recipientInformation":   wire.Object{"address": wire.Object{"city": to.City, "stateOrProvinceCode": to.State, "countryCode": to.Country}},
 		"serviceDetail":          wire.Object{"type": charge.Order.Service},
 		"dateAndTimes":           []wire.Object{{"type": "SHIP", "dateTime": shipDate(charge) + "T00:00:00-06:00"}},
 	}

@@ -123,7 +123,7 @@ func (s *server) find(w http.ResponseWriter, r *http.Request) {
 			continue
 		}
 		l := newLabel(charge)
-		l.Status, l.ShipTo = "active", charge.Order.ShipTo
+		l.Status, l.ShipTo = "active", core.Recipient(charge)
 		if charge.Voided {
 			l.Status = "voided"
 		}

@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"waybill/simulator/internal/core"
 	"waybill/simulator/internal/ledger"
 	"waybill/simulator/internal/render"
 	"waybill/simulator/internal/wire"
@@ -63,6 +64,8 @@ type downloadLinks struct {
 
 func newLabel(r *http.Request, charge ledger.Record, inline bool) labelResponse {
 	stored := ledger.DecodeRequest[storedRequest](charge)
+	to := stored.Shipment.ShipTo
+	core.Correct(&to.AddressLine1, &to.AddressLine2, &to.CityLocality, &to.PostalCode)
 	label := labelResponse{
 		LabelID:            charge.LabelID,
 		Status:             "completed",
@@ -81,7 +84,7 @@ func newLabel(r *http.Request, charge ledger.Record, inline bool) labelResponse 
 		LabelLayout:        stored.Layout,
 		ChargeEvent:        "carrier_default",
 		LabelDownload:      newLinks(r, charge, inline),
-		ShipTo:             stored.Shipment.ShipTo,
+		ShipTo:             to,
 	}
 	for i, piece := range charge.Parcels() {
 		piece.LabelID = piece.TrackingNo // names the piece's own file

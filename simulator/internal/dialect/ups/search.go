@@ -136,11 +136,12 @@ func (s *server) trackedPackage(trackingNo string) wire.Object {
 	for _, number := range gjson.GetBytes(charge.Request, referencesPath).Array() {
 		references = append(references, wire.Object{"type": level, "number": number.Str})
 	}
-	to := charge.Order.ShipTo
+	to := core.Recipient(charge)
 	tracked := wire.Object{
 		"trackingNumber": charge.TrackingNo, "packageCount": gjson.GetBytes(charge.Request, "Package.#").Int(), "referenceNumber": references,
 		"packageAddress": []wire.Object{{
-			"type": "DESTINATION", "name": to.Name, "address": wire.Object{"city": to.City, "stateProvince": to.State, "countryCode": to.Country},
+			"type": "DESTINATION", "name": to.Company, "attentionName": to.Name,
+			"address": wire.Object{"city": to.City, "stateProvince": to.State, "postalCode": to.PostalCode, "countryCode": to.Country},
 		}},
 	}
 	addHistory(tracked, parcel)

@@ -3,8 +3,10 @@ package usps
 import (
 	"encoding/json/jsontext"
 	"fmt"
+	"strings"
 	"time"
 
+	"waybill/simulator/internal/core"
 	"waybill/simulator/internal/ledger"
 	"waybill/simulator/internal/render"
 	"waybill/simulator/internal/tariff"
@@ -62,6 +64,11 @@ func newLabel(charge ledger.Record, f ledger.Format) labelResponse {
 		WeightUOM:          "lb",
 		Weight:             body.Package.Weight,
 		LabelImage:         render.LabelBase64(charge, f),
+	}
+	to := &label.LabelAddress
+	core.Correct(&to.StreetAddress, &to.SecondaryAddress, &to.City, &to.ZIPCode)
+	if zip, plus4, corrected := strings.Cut(to.ZIPCode, "-"); corrected {
+		to.ZIPCode, to.ZIPPlus4 = zip, plus4
 	}
 	switch classes[body.Package.MailClass] {
 	case internationalRoute:
