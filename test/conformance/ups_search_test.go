@@ -88,7 +88,7 @@ func TestUPSSearchShowsVoidedAndSeveralLabels(t *testing.T) {
 	set.Respond("/track/", http.StatusServiceUnavailable, nil)
 	found, err = searchUPS(t, set, "REF1", s)
 	require.NoError(t, err)
-	voided.ID, voided.TrackingNo = "", ""
+	voided.ID, voided.TrackingNo, voided.ShipTo = "", "", nil
 	require.Equal(t, []carrier.Label{voided}, found)
 }
 

@@ -42,6 +42,11 @@ const (
 		"phone": "5035550142", "email": "a@example.org"}`
 )
 
+// toRecorded returns the recipient of a recording that states one.
+func toRecorded(city, state, postalCode string) string {
+	return strings.NewReplacer("A B", "Ada Jones", "Portland", city, "OR", state, "97205", postalCode).Replace(toPortland)
+}
+
 var (
 	fedexSale        = replay{"POST .*/ship/v1/shipments$", 200, "fedex/ship-200.json", ""}
 	shipengineCreate = replay{"POST .*/shipments$", 200, `{"shipments": [{"shipment_id": "se-153814671"}]}`, "shipments.0.external_shipment_id"}
@@ -55,7 +60,7 @@ var recordedPurchases = map[string]struct {
 	want                 string // a pattern for the API's response
 }{
 	"usps": {
-		"usps", "USPS_GROUND_ADVANTAGE", `"weight_g": 1000, ` + toPortland,
+		"usps", "USPS_GROUND_ADVANTAGE", `"weight_g": 1000, ` + toRecorded("Orlando", "FL", "32827"),
 		[]replay{{"POST .*/label$", 200, "usps/label-metadata-with-fee.json", ""}},
 		201, `"9234690361980900000265".*"cost_cents":6062,`,
 	},
@@ -99,12 +104,12 @@ var recordedPurchases = map[string]struct {
 		422, "unspecified",
 	},
 	"easyship": {
-		"easyship", "express", `"weight_g": 761, ` + toPortland,
+		"easyship", "express", `"weight_g": 761, ` + toRecorded("Los Angeles", "CA", "90026"),
 		[]replay{{"POST .*/shipments$", 201, "easyship/bought.json", easyshipOrderRef}},
 		201, `"9405509104250026972189".*"cost_cents":1085,`,
 	},
 	"easyship-paid-but-failed": {
-		"easyship", "ground", `"weight_g": 1200, ` + toPortland,
+		"easyship", "ground", `"weight_g": 1200, ` + toRecorded("North Charleston", "SC", "29405"),
 		[]replay{{"POST .*/shipments$", 202, "easyship/failed-and-paid.json", easyshipOrderRef}, {"POST .*/ESUS222545538/cancel$", 200, `{"success": {}}`, ""}},
 		422, "street number is missing",
 	},
