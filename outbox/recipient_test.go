@@ -248,3 +248,38 @@ func TestAnotherRecipientIsRemembered(t *testing.T) {
 	require.NoError(t, err)
 	require.Contains(t, strings.Join(previews[0].Warnings, " "), "another recipient")
 }
+
+func TestLateLabelOfAnotherRecipientIsNoSale(t *testing.T) {
+	t.Parallel()
+	b := setup(t, blind)
+	_, id := b.accepted()
+	first := b.claim(id)
+	b.tryAgain(id)
+
+	late := bought(first)
+	late.Conclusion.Label.ShipTo = &inBoston
+	res := machine.RequireRecipient(carrier.Result{Outcome: carrier.Bought, Label: late.Conclusion.Label}, first.Order.Shipment)
+	late.Conclusion = machine.ConcludeCall(first.Before, res, blind, b.box.cfg.Policy)
+	_, err := b.box.intents.TryComplete(t.Context(), late)
+	require.NoError(t, err)
+	require.Zero(t, b.row(id).Labels)
+
+	require.NoError(t, b.work(id))
+	require.Equal(t, machine.Purchased, b.row(id).State)
+	require.Equal(t, 1, b.carrier.callCount())
+}
+
+func TestPursuitNeverVoidsAnotherRecipientsLabel(t *testing.T) {
+	t.Parallel()
+	b := setupSearch(t, carrier.Search{Reprints: true}, neverSold())
+	require.NoError(t, b.verdict(settle.TryAgain, b.intent().Attempts))
+	b.step() // The search ends.
+	require.NoError(t, b.work(b.id))
+	for _, stated := range []*carrier.Address{&inBoston, nil} {
+		b.carrier.cancelled = []carrier.Label{{ID: "other", TrackingNo: "other", Reference: b.intent().Reference, ShipTo: stated}}
+		b.exec(`UPDATE risked_calls SET next_at = now()`)
+		b.runSearch()
+	}
+	require.Equal(t, 2, b.count(`SELECT searches FROM risked_calls`))
+	require.Empty(t, b.discarded())
+}
