@@ -16,6 +16,17 @@ func OtherRecipient(l Label, s Shipment) bool {
 	return l.ShipTo != nil && otherAddress(*l.ShipTo, s.ShipTo) && (!s.Return || otherAddress(*l.ShipTo, s.ShipFrom))
 }
 
+// SameHouse reports whether a label states the shipment's name, house number and postal code. Its street may still have another
+// name, as when USPS writes "Avenue of the Americas" for "6th Ave".
+func SameHouse(l Label, s Shipment) bool {
+	if l.ShipTo == nil {
+		return false
+	}
+	stated, ordered := readStreet(*l.ShipTo).numbers, readStreet(s.ShipTo).numbers
+	return len(stated) > 0 && len(ordered) > 0 && stated[0] == ordered[0] && compareNames(*l.ShipTo, s.ShipTo) == agrees &&
+		comparePostalCodes(plainPostalCode(*l.ShipTo), plainPostalCode(s.ShipTo)) == agrees
+}
+
 // agreement is the result of comparing one part of two addresses.
 type agreement int
 

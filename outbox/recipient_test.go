@@ -66,6 +66,7 @@ func newTenant(t *testing.T, set *accounts.Set, kind string, s accept.Submission
 	t.Helper()
 	adapter, _ := set.Carrier(kind)
 	n := &tenant{testBundle: setup(t, blind), kind: kind, accounts: map[string]purchase.Account{kind: {Carrier: adapter, Timeout: 20 * time.Second}}}
+	n.exec(`UPDATE installation SET name = ''`)
 	n.use(n.accounts)
 	n.searcher = n.box.NewSearcher(n.accounts)
 	ship := simbench.Shipment(cmp.Or(accounts.Ground[kind], "ground"))

@@ -159,6 +159,17 @@ func TestAfterAHarmlessRestartOrdersSell(t *testing.T) {
 	}
 }
 
+func TestAnotherRecipientsLabelRevealsNothing(t *testing.T) {
+	t.Parallel()
+	r, s := setupRestore(t, map[string]carrier.Capabilities{"sim": reprinting}), submission()
+	foreign := carrier.Label{ID: "F", TrackingNo: "F", Reference: referenceOf(s), ShipTo: &carrier.Address{Name: "Grace Hopper"}}
+	r.ledger.labels = []*sale{{Label: foreign, account: "sim"}}
+	r.restart()
+	require.Equal(t, machine.Purchased, r.order(s).State)
+	r.requireLedger(2, "F", "T2")
+	require.Empty(t, r.lostReason())
+}
+
 func TestALateResponseToAQuestionRevealsNothing(t *testing.T) {
 	t.Parallel()
 	r := setupRestore(t, nil)

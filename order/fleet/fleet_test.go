@@ -122,6 +122,7 @@ func TestAWorkerOfSchema64To97IsOutdated(t *testing.T) {
 	t.Parallel()
 	db := testdb.New(t)
 	testdb.Exec(t, db, `
+		UPDATE installation SET name = ''; -- The previous release's workers can use only a database that it has created.
 		INSERT INTO processes (process_id, program, version, release, host, accounts, defaults, document_store, webhook_networks, started_at)
 		SELECT gen_random_uuid(), 'worker', version, release, '', jsonb_build_object(account, '{}'::jsonb), '', '', '{}', started_at
 		FROM (VALUES

@@ -14,9 +14,10 @@ const otherRecipientMessage = "The label is for another recipient, so it probabl
 	"Do not ship or void it. To buy this order's own label, settle the order as not bought and try again."
 
 // RequireRecipient makes the outcome of a purchase unknown if its label is for another recipient. A carrier replays such a
-// label, even to an order's first call, if another database has used the same key.
+// label, even to an order's first call, if another database has used the same key. Nearly every such response is to an
+// ordinary purchase, so a street that the carrier has renamed is no reason for review.
 func RequireRecipient(res carrier.Result, ship carrier.Shipment) carrier.Result {
-	if res.Label == nil || !carrier.OtherRecipient(*res.Label, ship) {
+	if res.Label == nil || !carrier.OtherRecipient(*res.Label, ship) || carrier.SameHouse(*res.Label, ship) {
 		return res
 	}
 	return carrier.Result{Outcome: carrier.Unknown, Code: carrier.CodeOtherRecipient, Label: numbersOf(*res.Label), Answered: true}

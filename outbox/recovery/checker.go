@@ -183,7 +183,7 @@ func (w *Checker) save(ctx context.Context, c *openCheck, result string, found [
 	var voided []carrier.Label
 	for _, l := range found {
 		switch {
-		case l.Reference != c.query.Reference, max(1, len(l.Pieces)) < c.reach:
+		case l.Reference != c.query.Reference, max(1, len(l.Pieces)) < c.reach, c.own && carrier.OtherRecipient(l, c.query.Shipment):
 		case !l.Voided:
 			result, trackingNo = foundLive, l.TrackingNo
 		case result != foundLive:
