@@ -81,7 +81,7 @@ type Label struct {
 	// ReplacedBy is the id of the parcel's current label, if that is a later one. It and the next two fields change without a new Revision.
 	ReplacedBy string `json:"replaced_by,omitzero"`
 
-	// DoNotShip is nil if the label may be shipped. Otherwise it has reasons such as "replaced", "cancelled" and "held".
+	// DoNotShip is nil if the label may be shipped. Otherwise it has reasons such as "replaced", "cancelled", "held" and "test".
 	DoNotShip *[]string `json:"do_not_ship,omitzero"`
 
 	// NeedsConfirmation is nil unless the console's waves leave the label out until a supervisor confirms it.

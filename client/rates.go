@@ -40,6 +40,9 @@ type Rate struct {
 
 	// ServiceName is the readable name of Service. An order may use either.
 	ServiceName string `json:"service_name,omitzero"`
+
+	// Test is true if the account sells test labels.
+	Test bool `json:"test,omitzero"`
 }
 
 // RateError says why an account gave no rates, or only some.

@@ -19,7 +19,9 @@ CREATE TABLE public.account_names (
     fingerprint text NOT NULL,
     settings text NOT NULL,
     named_at timestamp with time zone DEFAULT clock_timestamp() NOT NULL,
-    latest boolean NOT NULL
+    latest boolean NOT NULL,
+    environment text DEFAULT ''::text NOT NULL,
+    configured boolean DEFAULT false NOT NULL
 );
 
 -- storage/archive: What duplicate detection and invoice matching need of an archived order and its label.
@@ -2463,6 +2465,14 @@ CREATE VIEW public.live_processes AS
 CREATE VIEW public.outdated_workers AS
     SELECT process_id, accounts, seen_at FROM processes WHERE program = 'worker' AND (release IS NULL OR release IN ('0.6.0', '0.7.0'));
 
+-- storage/accountid: The configured accounts that sell real labels.
+CREATE VIEW public.real_accounts AS
+    SELECT carrier, environment FROM account_names AS n
+    WHERE configured AND environment IN ('production', 'local') AND NOT EXISTS (
+        SELECT FROM connector_declarations AS d
+        WHERE d.fingerprint = n.fingerprint AND convert_from(d.declaration, 'UTF8') ~ '"sandbox"\s*:\s*true'
+    );
+
 -- outbox/accountstate: The accounts that have had no worker for long enough to count as removed.
 CREATE VIEW public.removed_accounts AS
     SELECT carrier, since FROM unserved_accounts
@@ -2969,6 +2979,32 @@ BEGIN
         WHERE state = 'live' ORDER BY label_version DESC LIMIT 1
     ) AS latest WHERE label_version < NEW.label_version;
     RETURN NULL;
+END $function$;
+
+-- outbox/shippable: Whether the installation has an account that sells real labels.
+CREATE OR REPLACE FUNCTION public.sells_real_labels()
+ RETURNS boolean
+ LANGUAGE plpgsql
+ STABLE SECURITY DEFINER
+ SET jit TO 'off'
+ SET search_path TO 'public', 'pg_temp'
+AS $function$
+BEGIN
+    RETURN EXISTS (SELECT FROM real_accounts);
+END $function$;
+
+-- outbox/shippable: The simulator's accounts, if the installation also has a production account.
+CREATE OR REPLACE FUNCTION public.simulated_test_accounts()
+ RETURNS text[]
+ LANGUAGE plpgsql
+ STABLE SECURITY DEFINER
+ SET jit TO 'off'
+ SET search_path TO 'public', 'pg_temp'
+AS $function$
+BEGIN
+    RETURN ARRAY(
+        SELECT carrier FROM account_names WHERE latest AND kind = 'sim' AND EXISTS (SELECT FROM real_accounts WHERE environment = 'production')
+    );
 END $function$;
 
 -- outbox/accept: Skips a new order's row if overlapping_intent finds another order.

@@ -167,6 +167,8 @@ var lossyField = regexp.MustCompile(`/(company|name|customs)$`)
 func skipReason(problems strictjson.Errors) (reason, detail string) {
 	for _, p := range problems {
 		switch {
+		case p.Pointer == "/failover":
+			return "unsuitable_account", p.Pointer + " " + p.Detail
 		case strings.HasPrefix(p.Pointer+"/", "/billing/"):
 			return "unsuitable_billing", p.Pointer + " " + p.Detail
 		case p.Pointer == "/packaging":

@@ -11,8 +11,12 @@ import (
 // A payer's account number and a packaging code each belong to one carrier. At another carrier, the same number could
 // bill a stranger, and the same code could be ignored or mean another box.
 
-// checkAlternative records the values that are meant for the first choice, and must not reach the alternative.
+// checkAlternative records the values that are meant for the first choice, and must not reach the alternative. It also records
+// an alternative that would give a real order a test label, or charge for a test order.
 func (s *Service) checkAlternative(found *strictjson.Errors, r *shipmentRequest, first, alternative wireChoice) {
+	if s.Carriers.Environment(first.Carrier).Crosses(s.Carriers.Environment(alternative.Carrier)) {
+		found.Add("/failover", "mixes test labels and real labels ("+first.Carrier+" and "+alternative.Carrier+"), so an order skips this alternative")
+	}
 	detail := "is meant for the first choice (" + strings.TrimSpace(first.Carrier+" "+first.Service) + ") and may mean something else here, so an order skips this alternative"
 	if r.namesPayer() && !s.sameCompany(first, alternative) {
 		found.Add("/billing/account", detail)

@@ -34,6 +34,7 @@ type Rate struct {
 	Currency     string `json:"currency"`
 	DeliveryDays int    `json:"delivery_days,omitzero"`
 	DeliveryDate string `json:"delivery_date,omitzero"`
+	Test         bool   `json:"test,omitzero"`
 }
 
 // RateError says why an account gave no rates, or only some.
@@ -96,6 +97,7 @@ func (s *Service) quoteAccount(ctx context.Context, name, service string, r *Quo
 		quoted = append(quoted, Rate{
 			Carrier: name, Service: rate.Service, ServiceName: s.Carriers.ServiceName(name, rate.Service),
 			CostCents: rate.Cost.Cents, Currency: rate.Cost.Currency, DeliveryDays: rate.DeliveryDays, DeliveryDate: rate.DeliveryDate,
+			Test: s.Carriers.SellsTestLabels(name),
 		})
 	}
 	accountErr, refused := errors.AsType[*carrier.AccountError](err)

@@ -62,14 +62,15 @@ func (s *Service) orderedChoices(found *strictjson.Errors, r *QuoteRequest) (ask
 	return asked
 }
 
-// listedChoices returns the accounts in carriers or, if there are none, all accounts.
+// listedChoices returns the accounts in carriers or, if there are none, all accounts. Test accounts are then left out beside
+// real ones, because a program that takes the cheapest rate would order a test label.
 func (s *Service) listedChoices(found *strictjson.Errors, r *QuoteRequest) (asked []wireChoice) {
 	for i, name := range r.Carriers {
 		s.checkAccount(found, fmt.Sprint("/carriers/", i), name)
 	}
 	for _, name := range s.Carriers.Names() {
 		listed := func(given string) bool { return s.Carriers.ID(given) == s.Carriers.ID(name) }
-		if len(r.Carriers) == 0 || slices.ContainsFunc(r.Carriers, listed) {
+		if len(r.Carriers) == 0 && !s.Carriers.IsTestAmongReal(name) || slices.ContainsFunc(r.Carriers, listed) {
 			asked = append(asked, wireChoice{name, value(r.Service)})
 		}
 	}

@@ -57,6 +57,11 @@ func (r Result) Err() error {
 				"send all of its pieces with the next label_version. To group the parcels differently, first void their labels and wait " +
 				"for the result, then send the next label_version."
 		}
+	case accept.TestLabel:
+		refused = problem.Refuse(problem.ParcelAlreadyLabelled,
+			"This order, parcel and version have a test label, which must not be shipped. "+
+				"For a real label, send the next label_version with a new key, and without void_previous.")
+		refused.Document.Reason = "test_label"
 	default:
 		return fmt.Errorf("no answer for %q", r.Kind)
 	}

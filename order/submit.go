@@ -41,10 +41,11 @@ func (s *Service) Refuse(ctx context.Context, r Request, cause error) (Result, e
 	return s.replayOrRefuse(ctx, r, nil, cause)
 }
 
-// fingerprints identify an order's body.
+// fingerprints identify an order's body. isReal is its [accept.Submission.Real].
 type fingerprints struct {
 	stored [sha256.Size]byte
 	others accept.Equivalents
+	isReal bool
 }
 
 // prepare decodes and validates an order for the accounts in view. With an error it still returns the fingerprints if
@@ -55,7 +56,8 @@ func (s *Service) prepare(r Request, view *catalog.Catalog, under rules) (_ acce
 	if err != nil {
 		return accept.Submission{}, nil, err
 	}
-	hashes := fingerprints{wire.storedFingerprint(s.Carriers), spellings{&wire}}
+	own := wire.choices(s.Carriers.DefaultCarrier)[0].Carrier
+	hashes := fingerprints{wire.storedFingerprint(s.Carriers), spellings{&wire}, !s.Carriers.IsTestAmongReal(own)}
 	s = s.with(view) // Only now, because the fingerprint must not depend on the caller's access.
 	if len(found) == 0 {
 		known = &hashes
@@ -83,6 +85,7 @@ func (s *Service) prepare(r Request, view *catalog.Catalog, under rules) (_ acce
 		RequestID:   r.RequestID,
 		Parcel:      wire.parcel(),
 		Carrier:     routed.first.Carrier,
+		Real:        hashes.isReal,
 		Shipment:    routed.first.Shipment,
 		Normalized:  query.FieldList(strings.Join(routed.normalized, " ")),
 
@@ -152,7 +155,7 @@ func (s *Service) replayOrRefuse(ctx context.Context, r Request, known *fingerpr
 	}
 	hashes := value(known) // The zero value matches no stored order.
 	answer, err := s.Outbox.Orders.Lookup(ctx, accept.Submission{
-		CallerID: r.CallerID, Key: r.Key, Fingerprint: hashes.stored, Equivalents: hashes.others,
+		CallerID: r.CallerID, Key: r.Key, Fingerprint: hashes.stored, Equivalents: hashes.others, Real: hashes.isReal,
 	})
 	switch {
 	case err != nil:

@@ -23,6 +23,7 @@ var obstacleReasons = map[shippable.Obstacle]string{
 	shippable.Cancelled:     "The order is cancelled.",
 	shippable.BeingReplaced: "A later version of the label is being bought.",
 	shippable.Held:          "The label is on hold.",
+	shippable.Test:          "It is a test label, which no carrier accepts. A real parcel needs the next version.",
 }
 
 var warningReasons = map[string]string{
@@ -65,7 +66,7 @@ func verdictOf(p records.Parcel, label *labelView) verdict {
 		return departure(p, reasons)
 	case len(obstacles) == 0:
 		return clearance(p, label)
-	case obstacles.Has(shippable.Replaced), obstacles.ToPrinting() != "" && !obstacles.Has(shippable.Cancelled):
+	case obstacles.Has(shippable.Replaced), obstacles[0] == shippable.Test, obstacles.ToPrinting() != "" && !obstacles.Has(shippable.Cancelled):
 		return verdict{"bad", "Do not ship with this label.", reasons} // The parcel may have another.
 	}
 	return verdict{"bad", "Do not ship this parcel.", reasons}

@@ -11,6 +11,8 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/app/caller"
+	"waybill/carrier/carrierkind"
+	"waybill/storage/accountid"
 	"waybill/test/testdb"
 )
 
@@ -230,4 +232,32 @@ func TestWaveSuitsOnePrinterAndFilter(t *testing.T) {
 
 	v.stock(61, 2061)
 	v.sees("/waves", "PDF 1 or more", "ZPL, 300 dpi Not counted")
+}
+
+func TestTestLabelsStayOutOfWavesAndManifestsBesideRealOnes(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Operator)
+	start := func(other carrierkind.Environment) {
+		_, err := accountid.Register(t.Context(), v.owner, []accountid.Account{
+			{Name: "sim", Kind: carrierkind.Simulator, Fingerprint: "1", Environment: carrierkind.InSimulator},
+			{Name: string(other), Fingerprint: string(other), Environment: other},
+		}, "test")
+		require.NoError(t, err)
+	}
+	v.stock(1, 3)
+	v.exec(`UPDATE labels SET test_mode = true WHERE order_id = 2`)
+	start(carrierkind.InSandbox)
+	v.sees("/manifests", "Manifest 3 labels at")
+
+	start(carrierkind.InProduction)
+	v.sees("/orders/"+v.intentOf(1), "Do not ship with this label.", "It is a test label")
+	require.NotContains(t, v.sees("/manifests").text(), "Manifest 3 labels at")
+
+	start(carrierkind.OnThisMachine)
+	v.sees("/manifests", "Manifest 2 labels at")
+	require.Equal(t, "1 3", v.printsNext())
+	v.sees(v.manifest(), "1 label left off", "Test label")
+
+	start(carrierkind.InSandbox)
+	require.Equal(t, "2", v.printsNext())
 }

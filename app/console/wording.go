@@ -21,7 +21,7 @@ var tones = map[string]string{
 	"settled": "good", "prepaid": "good", "credit": "info", "claimed": "info", "partly_credited": "info", "withdrawn": "bad",
 	"revoked": "bad", "no_label": "bad", "replacement_failed": "warn", "void_pending": "info", "shipped": "info", "stalled": "warn", "unused": "warn",
 	"in_transit": "info", "out_for_delivery": "info", "exception": "warn", "delivery_failed": "warn", "returned": "warn",
-	"needs_confirmation": "warn",
+	"needs_confirmation": "warn", "test_label": "warn",
 }
 
 // eventTitles names timeline entries ("kind.outcome") and audit actions. In a timeline, {carrier} is the account
@@ -253,6 +253,7 @@ var reasons = map[string]string{ //nolint:gosec // G101: bad_credentials is a re
 
 	// Why a choice was skipped when the order was accepted.
 	"unsuitable_billing":   "This choice cannot bill the payer's account, which belongs to the carrier that the order lists first.",
+	"unsuitable_account":   "An order never moves between an account that sells test labels and one that sells real ones.",
 	"unsuitable_packaging": "This choice does not offer the order's packaging under the same code.",
 	"unsuitable_shipment":  "This choice cannot take the shipment as it was ordered.",
 }
@@ -284,6 +285,7 @@ var leftOffReasons = map[string]string{
 	"voiding":            "void requested",
 	"replaced":           "replaced or being replaced",
 	"discarded":          "order cancelled or rejected",
+	"test":               "test label",
 	"erased":             "personal data erased",
 	"other_account":      "bought with another account number",
 	"already_manifested": "on another manifest",

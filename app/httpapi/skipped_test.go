@@ -124,3 +124,28 @@ func TestARecoveryLooksAtAnAlternativeThatWasOnceValid(t *testing.T) {
 	requireLookupOnly(true, failingOver("4", "ups 03", first, cells))
 	requireLookupOnly(false, failingOver("5", "ups 03", first, "", "12 Elm Street", "PO Box 12"))
 }
+
+func TestTestAccountsAndRealOnesAreNoAlternatives(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.useAccounts(t, `"URL/ups"`, `"URL/sandbox/ups", sandbox: true`, `"URL/shipengine/v1"`, `"URL/sandbox/shipengine/v1", sandbox: true`)
+	for i, tt := range []struct{ first, alternative, skipped string }{
+		{"usps PRIORITY_MAIL", "ups 03", "unsuitable_account"},
+		{"ups 03", "usps PRIORITY_MAIL", "unsuitable_account"},
+		{"ups 03", "shipengine usps_priority_mail", ""},
+		{"usps PRIORITY_MAIL", "fedex FEDEX_GROUND", ""},
+	} {
+		o := failingOver(fmt.Sprint(i+1), tt.first, tt.alternative, "")
+		intent := intentsPath + "/" + b.accepted(t, o).String()
+		require.Equal(t, tt.skipped, gjson.Get(b.get(t, intent).body, "timeline.0.reason").Str, tt)
+		require.Equal(t, tt.skipped == "", gjson.Get(b.get(t, intent+"/order").body, "order.failover").Exists(), tt)
+		quote := b.do(t, http.MethodPost, "/v1/rates", o.body, asJSON).body
+		require.Equal(t, tt.skipped != "", gjson.Get(quote, `errors.#(errors.0.pointer=="/failover")`).Exists(), quote)
+	}
+
+	all := b.do(t, http.MethodPost, "/v1/rates", "{"+domesticShipment+"}", asJSON).body
+	require.Contains(t, all, `"carrier":"usps"`)
+	require.NotRegexp(t, `"carrier":"(ups|shipengine)"|"test"`, all)
+	named := b.do(t, http.MethodPost, "/v1/rates", `{"carriers": ["ups"], `+domesticShipment+"}", asJSON).body
+	require.True(t, gjson.Get(named, "rates.0.test").Bool(), named)
+}

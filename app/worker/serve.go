@@ -203,7 +203,7 @@ func (w *worker) addAccounts(carriers *catalog.Catalog) map[string]time.Duration
 			Carrier: c, Timeout: w.settings.CarrierTimeout, RequestsPerMinute: own.RequestsPerMinute, RatePerSecond: own.RatePerSecond,
 			OptionsSum: own.OptionsSum, Tracking: tracking.Settings(own.Tracking), Company: carriers.Company(identity.Name, ""),
 			DoubtBudget: own.DoubtBudget, ShipAnyway: machine.ShipAnyway(own.ShipAnyway), Configuration: identity.Settings,
-			Calendar: carriers.Calendar(identity.Name),
+			Calendar: carriers.Calendar(identity.Name), Apart: w.member.Plan.Apart(identity.ID),
 		}
 		if n := len(carriers.Names()); n > 1 {
 			account.Share = shareOf(w.settings.MaxWorkers, n)

@@ -7,14 +7,12 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"net/url"
 	"path/filepath"
 	"slices"
 	"strings"
 	"time"
 
 	"waybill/carrier"
-	"waybill/carrier/carrierkind"
 	"waybill/carrier/internal/limits"
 	"waybill/carrier/internal/normalize"
 	"waybill/internal/settingsfile"
@@ -101,24 +99,6 @@ func (c *Catalog) Limits(name string) carrier.Limits {
 	return account.carrier.Limits(carrier.Shipment{})
 }
 
-// IsProduction reports whether the named account may charge real money: it is neither in the
-// carrier's test environment nor served from this machine, as the simulator is. A connector on this machine counts as
-// production, because the carrier behind it is elsewhere.
-func (c *Catalog) IsProduction(name string) bool { return c.carriers[name].isProduction() }
-
-func (l listed) isSandbox() bool {
-	s, ok := l.carrier.(carrier.Sandboxer)
-	return ok && s.Sandbox()
-}
-
-func (l listed) isProduction() bool {
-	if l.isSandbox() {
-		return false
-	}
-	u, err := url.Parse(l.baseURL)
-	return err != nil || l.entry.Kind == carrierkind.Connector || !carrierkind.IsLocal(u.Hostname())
-}
-
 // file is carriers.yaml.
 type file struct {
 	DefaultCarrier  string           `yaml:"default_carrier"`
@@ -186,7 +166,7 @@ func parse(content []byte, src source) (*Catalog, error) {
 	if len(mistakes) > 0 {
 		return nil, errors.Join(mistakes...)
 	}
-	if err := c.checkDefaults(); err != nil {
+	if err := errors.Join(c.markSimulators(), c.checkDefaults()); err != nil {
 		return nil, err
 	}
 	return c, nil

@@ -34,6 +34,9 @@ type entry struct {
 	// Sandbox selects the kind's test environment, and refuses a known production host or key.
 	Sandbox bool `yaml:"sandbox"`
 
+	// testLabels makes the simulator mark its labels as test labels.
+	testLabels bool
+
 	Class            carrier.Class `yaml:"class"`
 	KeyWindow        time.Duration `yaml:"key_window"`
 	KeyMargin        time.Duration `yaml:"key_margin"`

@@ -10,6 +10,7 @@ import (
 	"reflect"
 	"strings"
 
+	"waybill/carrier/carrierkind"
 	"waybill/internal/egress"
 )
 
@@ -30,13 +31,21 @@ type Identity struct {
 
 	// Settings is a hash of all settings except the name, the id, the secrets and the network settings.
 	Settings string
+
+	Environment carrierkind.Environment
+
+	// KeySelects is true if another secret alone would move the account into or out of its sandbox.
+	KeySelects bool
+
+	// Clues holds the fingerprints and hashes of settings that the entry would have in a known environment.
+	Clues map[string]carrierkind.Environment
 }
 
 // Identities describes the accounts, ordered by name.
 func (c *Catalog) Identities() []Identity {
 	var all []Identity
 	for _, name := range c.Names() {
-		all = append(all, c.carriers[name].entry.identity())
+		all = append(all, c.carriers[name].identity())
 	}
 	return all
 }
@@ -85,17 +94,26 @@ func (c *Catalog) WithIDs(ids map[string]string) (*Catalog, error) {
 	return &bound, nil
 }
 
-func (e entry) identity() Identity {
-	id := Identity{Name: e.Name, ID: e.ID, Kind: e.Kind, Number: e.Account}
+func (l listed) identity() Identity {
+	e := l.entry
+	kind, _ := carrierkind.Named(e.Kind)
+	id := Identity{
+		Name: e.Name, ID: e.ID, Kind: e.Kind, Number: e.Account,
+		Environment: l.environment(), KeySelects: kind.Sandbox.KeyPrefix != "" && !e.Sandbox, Clues: e.clues(),
+	}
+	id.Fingerprint, id.Settings = e.hashes()
+	return id
+}
+
+func (e entry) hashes() (fingerprint, settings string) {
 	if u, err := url.Parse(e.identityURL); err == nil {
 		e.BaseURL = u.Scheme + "://" + strings.ToLower(u.Host) + strings.TrimRight(u.Path, "/")
 	}
-	id.Fingerprint = hash(e.Kind, e.BaseURL, e.Account)
+	fingerprint = hash(e.Kind, e.BaseURL, e.Account)
 	// Where secrets and certificates are kept may differ between hosts.
 	e.Name, e.ID, e.Egress = "", "", egress.Settings{}
 	e.SecretFile, e.SecretEnv, e.TrackingSecretFile, e.TrackingSecretEnv = "", "", "", ""
-	id.Settings = hash(describe(reflect.ValueOf(e)))
-	return id
+	return fingerprint, hash(describe(reflect.ValueOf(e)))
 }
 
 // optionsSum is stored with open calls, so it must stay the same in every release.

@@ -57,7 +57,7 @@ func kind[Config any, A adapter](build func(Config) (A, error)) func(entry, stri
 		for name, value := range map[string]any{
 			"Name": e.Name, "BaseURL": e.BaseURL, "Account": e.Account, "Currency": e.Currency, "Network": e.network,
 			"Capabilities": e.capabilities(), "Secret": secret, "ClientSecret": secret, "SecretFile": e.SecretFile, "Sandbox": e.Sandbox,
-			"TrackingSecret": e.trackingSecret, "TrackingSecretFile": e.TrackingSecretFile,
+			"TrackingSecret": e.trackingSecret, "TrackingSecretFile": e.TrackingSecretFile, "TestLabels": e.testLabels,
 			"ExtraServices": carrier.NewServiceList(e.ExtraServices...),
 			"Now":           time.Now, //nolint:forbidigo // Carriers use the real calendar; tests build the adapter themselves.
 		} {

@@ -35,8 +35,8 @@ func TestTrackingSettings(t *testing.T) {
 	_, err = load(good, "{daily_requests: 656640000}")
 	require.NoError(t, err, "400 labels a second, each followed to its delivery by 19 requests")
 
-	production := strings.Replace(good, "http://127.0.0.1:8090", "https://carrier.example", 1)
 	other := strings.NewReplacer("keyed", "blind\n    secret_env: S", "SIM-1", `"123456789"`).Replace(good)
+	production := strings.NewReplacer("kind: sim", "kind: easypost", "http://127.0.0.1:8090", "https://carrier.example/v2").Replace(other)
 	for _, tt := range []struct{ entry, section, want string }{
 		{good, "{}", "daily_requests: must be from 1"},
 		{good, "{daily_requests: 1000000001}", "daily_requests: must be from 1"},

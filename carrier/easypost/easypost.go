@@ -82,7 +82,7 @@ var (
 // New validates cfg and returns an adapter. It opens no connection.
 func New(cfg Config) (*Adapter, error) {
 	client, err := carrierhttp.New(carrierhttp.Config{
-		BaseURL: cfg.BaseURL, Network: cfg.Network, Secret: cfg.Secret, SecretFile: cfg.SecretFile,
+		BaseURL: cfg.BaseURL, Network: cfg.Network, Secret: cfg.Secret, SecretFile: cfg.SecretFile, Kind: "easypost",
 		Authorize: func(req *http.Request, key string) { req.SetBasicAuth(key, "") },
 	})
 	err = cmp.Or(err, carrierhttp.CheckAccount(cfg.Name, cfg.Account, cfg.Currency),

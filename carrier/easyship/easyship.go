@@ -90,7 +90,7 @@ func New(cfg Config) (*Adapter, error) {
 	cfg.Contents.Category = cmp.Or(cfg.Contents.Category, "fashion")
 	cfg.Contents.Value = cmp.Or(cfg.Contents.Value, "1")
 	client, err := carrierhttp.New(carrierhttp.Config{
-		BaseURL: cfg.BaseURL, Network: cfg.Network, Secret: cfg.Secret, SecretFile: cfg.SecretFile,
+		BaseURL: cfg.BaseURL, Network: cfg.Network, Secret: cfg.Secret, SecretFile: cfg.SecretFile, Kind: "easyship",
 		Authorize: carrierhttp.Bearer,
 	})
 	if err := cmp.Or(err, errors.Join(cfg.check(), cfg.checkKey(), carrierhttp.CheckHosts(cfg.DocumentHosts))); err != nil {

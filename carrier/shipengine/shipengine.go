@@ -78,7 +78,7 @@ var idPattern = regexp.MustCompile(`^se(-[A-Za-z0-9]{1,40}){1,5}$`)
 // New validates cfg and returns an adapter. It opens no connection.
 func New(cfg Config) (*Adapter, error) {
 	client, err := carrierhttp.New(carrierhttp.Config{
-		BaseURL: cfg.BaseURL, Network: cfg.Network, Secret: cfg.Secret, SecretFile: cfg.SecretFile,
+		BaseURL: cfg.BaseURL, Network: cfg.Network, Secret: cfg.Secret, SecretFile: cfg.SecretFile, Kind: "shipengine",
 		Authorize: func(req *http.Request, key string) { req.Header.Set("API-Key", key) },
 	})
 	err = cmp.Or(err, carrierhttp.CheckAccount(cfg.Name, cfg.Account, cfg.Currency),

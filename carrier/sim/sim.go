@@ -24,6 +24,9 @@ type Config struct {
 	// Capabilities say what this account honours. Without Key, no idempotency header is sent.
 	Capabilities carrier.Capabilities `yaml:"-"`
 
+	// TestLabels marks the account's labels as test labels.
+	TestLabels bool `yaml:"-"`
+
 	// Secret is sent as a bearer token; empty for none.
 	Secret string `yaml:"-"`
 
@@ -51,7 +54,7 @@ var _ interface {
 func New(cfg Config) (*Adapter, error) {
 	c, err := protocol.NewClient(protocol.Config{
 		Name: cfg.Name, BaseURL: cfg.BaseURL, Account: cfg.Account, Currency: cfg.Currency, Capabilities: cfg.Capabilities,
-		Secret: cfg.Secret, SecretFile: cfg.SecretFile, Network: cfg.Network,
+		Secret: cfg.Secret, SecretFile: cfg.SecretFile, Network: cfg.Network, TestLabels: cfg.TestLabels,
 	}, protocol.Simulator(), offered)
 	if err != nil {
 		return nil, err

@@ -52,6 +52,9 @@ type Member struct {
 	// Carriers is the process's catalog with the accounts' ids. It replaces Config.Carriers.
 	Carriers *catalog.Catalog
 
+	// Plan is what the process's start has done to the accounts.
+	Plan accountid.Plan
+
 	cfg           Config
 	id            uuid.UUID
 	self          Process
@@ -71,7 +74,7 @@ func Join(ctx context.Context, cfg Config) (*Member, error) {
 		return nil, err
 	}
 	logPlan(cfg.Logger, plan)
-	m := &Member{cfg: cfg, id: uuid.New()}
+	m := &Member{Plan: plan, cfg: cfg, id: uuid.New()}
 	if m.Carriers, err = cfg.Carriers.WithIDs(plan.IDs); err != nil {
 		return nil, err
 	}
@@ -97,6 +100,10 @@ func (m *Member) ID() uuid.UUID { return m.id }
 func logPlan(logger *zap.Logger, plan accountid.Plan) {
 	for _, r := range plan.Renames {
 		logger.Info("account was renamed", zap.String("carrier", r.ID), zap.String("from", r.From), zap.String("to", r.To))
+	}
+	for _, c := range plan.Crossings {
+		logger.Warn("an entry has left or entered a test environment, and is another account; its earlier orders stay with the former id",
+			zap.String("carrier", c.ToID), zap.String("former_id", c.FromID), zap.String("from", string(c.From)), zap.String("to", string(c.To)))
 	}
 	for _, r := range plan.Suspects {
 		logger.Warn("a new account has the number of one that is no longer configured; if it was renamed, set its id in carriers.yaml",

@@ -19,8 +19,9 @@ var StatusSQL = `CASE
 			WHEN lt.status = 'delivered' THEN 'delivered'
 			WHEN lt.state = 'scanned' THEN 'shipped'
 			WHEN obstacles[1] = '` + string(shippable.Held) + `' THEN 'on_hold'
-			WHEN cardinality(obstacles) > 0 THEN obstacles[1]
+			WHEN obstacles[1] <> '` + string(shippable.Test) + `' THEN obstacles[1]
 			WHEN lt.unused THEN 'unused'
+			WHEN cardinality(obstacles) > 0 THEN 'test_label'
 			ELSE 'purchased'
 		END
 		FROM (SELECT label_id, ` + shippable.ObstaclesOf("l") + ` AS obstacles FROM labels AS l WHERE l.label_id = i.label_id LIMIT 1) AS l

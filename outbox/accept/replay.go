@@ -26,6 +26,7 @@ const (
 	Final          AnswerKind = "final"           // It repeats a final intent, and gets the saved response.
 	KeyReused      AnswerKind = "key_reused"      // Its key was used with another body.
 	ParcelLabelled AnswerKind = "parcel_labelled" // Its parcel was ordered under another key.
+	TestLabel      AnswerKind = "test_label"      // It is a real order, but its key or parcel has a test label.
 	NoSuchKey      AnswerKind = "no_such_key"     // Lookup has not found the key.
 )
 
@@ -72,7 +73,7 @@ type Answer struct {
 }
 
 // Lookup returns the result of an earlier submission by its key, and stores nothing. It reads only CallerID, Key,
-// Fingerprint and Equivalents. The zero fingerprint stands for an invalid body, and matches no stored one.
+// Fingerprint, Equivalents and Real. The zero fingerprint stands for an invalid body, and matches no stored one.
 func (s *Service) Lookup(ctx context.Context, sub Submission) (Answer, error) {
 	var found []*status
 	err := s.cfg.Txn.InTx(ctx, "look_up_key", func(ctx context.Context, tx pgx.Tx) (err error) {
@@ -116,6 +117,8 @@ func (s *status) answer(sub Submission) (Answer, error) {
 	case !sameCaller:
 		// A key can never lead to another caller's intent. If it does, that is counted and nothing is revealed.
 		return Answer{Kind: ParcelLabelled, mismatch: !s.byParcel}, nil
+	case s.testLabel && sub.Real:
+		return Answer{Kind: TestLabel, IntentID: s.IntentID}, nil
 	case s.byParcel && (!sameBody || s.hasVoidLabel()):
 		return Answer{Kind: ParcelLabelled, IntentID: s.IntentID, OtherShipment: s.overlaps}, nil
 	case !sameBody:

@@ -14,6 +14,7 @@ import (
 	"waybill/outbox/internal/intent"
 	"waybill/outbox/machine"
 	"waybill/outbox/query"
+	"waybill/outbox/shippable"
 	"waybill/storage/accountid"
 	"waybill/storage/archive"
 )
@@ -54,6 +55,9 @@ type status struct {
 	waiting     query.WaitingRow
 	labelID     uuid.UUID
 
+	// testLabel is true if the intent has a test label, in an installation that sells real ones.
+	testLabel bool
+
 	// byParcel is true if the intent has another key, and overlaps if it shares a parcel but has other pieces.
 	byParcel, overlaps bool
 
@@ -84,6 +88,7 @@ func (s *status) columns() columns.List {
 		columns.Read(query.HoldColumn, &s.hold),
 		columns.Read("CASE WHEN i.finished_at IS NULL THEN "+accountid.NameSQL("i.carrier")+" ELSE '' END", &s.account),
 		columns.Read("coalesce(l.void_state, '')", &s.Label.VoidState),
+		columns.Read("EXISTS (SELECT FROM labels AS l WHERE l.label_id = i.label_id AND "+shippable.IsTestAmongReal("l")+" OFFSET 0)", &s.testLabel),
 		columns.Read("k.caller_id IS NOT NULL", &s.keyPresent),
 		columns.Read("coalesce(k.response_status, 0)", &s.savedStatus),
 		columns.Read("k.response_body", &s.savedBody))

@@ -33,6 +33,10 @@ type Submission struct {
 	Parcel    query.Parcel
 	Carrier   string
 
+	// Real is false if the order asks for a test account. Otherwise a repeat does not get a test label in an installation that
+	// sells real ones.
+	Real bool
+
 	// VoidPrevious voids the parcel's previous label once this one is bought, and never before.
 	VoidPrevious bool
 

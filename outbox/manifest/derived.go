@@ -10,7 +10,7 @@ import (
 // a label's group and [label.leftOff], so one label can stand for its class in a count. A return has no group, whatever its origin.
 var classify = `
 	SELECT l.label_id, l.bought_at, l.pieces AS parcels, d.ship_date, l.carrier, l.caller_id, encode(substr(sha256(convert_to(ROW(
-		d.ship_date, l.carrier, l.account, l.caller_id, l.void_state, l.tracking_no = '', i.erased_at IS NULL, ` + shippable.ObstaclesOf("l") + `,
+		d.ship_date, l.carrier, l.account, l.caller_id, l.void_state, l.test_mode, l.tracking_no = '', i.erased_at IS NULL, ` + shippable.ObstaclesOf("l") + `,
 		CASE WHEN (i.request ->> 'return' = 'true') IS NOT TRUE THEN
 			ARRAY[i.request -> 'service', i.request -> 'ship_from', i.request -> 'time_zone', i.request #> '{ship_to, country}']
 		END

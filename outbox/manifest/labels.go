@@ -64,6 +64,8 @@ func (l *label) leftOff(batchID uuid.UUID) string {
 		return offManifested
 	case l.obstacles.Has(shippable.Voided):
 		return offVoided
+	case l.obstacles.Has(shippable.Test):
+		return offTest
 	case l.erased:
 		return offErased
 	case l.otherAccount:

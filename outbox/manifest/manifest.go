@@ -61,6 +61,7 @@ const (
 	offHeld         = "held"
 	offReplaced     = "replaced"
 	offDiscarded    = "discarded"
+	offTest         = "test"
 	offErased       = "erased"
 	offNotEligible  = "not_eligible"
 	offOtherAccount = "other_account"

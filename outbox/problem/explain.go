@@ -68,7 +68,8 @@ var explanations = map[Code]Explanation{
 			"If the parcel cannot wait, cancel the order and order the next `label_version`. You could then pay twice, but Waybill voids the first label if it appears.",
 	},
 	ParcelAlreadyLabelled: {
-		"This parcel and label version were already ordered with a different idempotency key. Either the body differs, or the label is void or being voided. Nothing new was bought.",
+		"This parcel and label version were already ordered with a different idempotency key. Either the body differs, or the label is void or being voided. " +
+			"With the reason `test_label`, the key may be the same, but the label is a test label and the order is now for a real account. Nothing new was bought.",
 		"Read the existing order at `/v1/intents/{intent_id}`. To replace its label, or to add a return label, order the next `label_version`. " +
 			"If the response has no `intent_id`, another caller ordered the parcel; set `shop` if your order numbers overlap with theirs.",
 	},

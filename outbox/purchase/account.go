@@ -20,6 +20,9 @@ type Account struct {
 	// Company is any text that is the same for the accounts of one carrier.
 	Company string
 
+	// Apart lists the ids of the accounts that sell test labels if this one sells real ones, and the reverse.
+	Apart []string
+
 	// Timeout bounds one purchase call. It must be shorter than the account's lease.
 	Timeout time.Duration
 

@@ -36,11 +36,16 @@ func (a *Attempt) foreignPayer(account string) bool {
 
 // refuseForeignPayer drops the current choice, or rejects the order if it has no other.
 func (a *Attempt) refuseForeignPayer(ctx context.Context, lookup machine.Conclusion) machine.Conclusion {
-	report := a.pass.report
-	conclusion := a.refusedUnsent(ctx, carrier.Result{
+	return a.refuseChoice(ctx, lookup, carrier.Result{
 		Outcome: carrier.Rejected, Code: string(machine.OtherCarrier),
 		Message: "Waybill did not send the order, because billing.account may belong to another carrier. List only the payer's carrier.",
-	}, lookup)
+	})
+}
+
+// refuseChoice concludes with a refusal of Waybill's own.
+func (a *Attempt) refuseChoice(ctx context.Context, lookup machine.Conclusion, refusal carrier.Result) machine.Conclusion {
+	report := a.pass.report
+	conclusion := a.refusedUnsent(ctx, refusal, lookup)
 	a.pass.report = report // The carrier was not asked, so this says nothing about its health.
 	return conclusion
 }

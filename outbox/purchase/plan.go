@@ -49,7 +49,7 @@ func checkPreparation(c *intent.Claim) {
 func prepareInClaim(c *intent.Claim, pass *Pass) (ready bool) {
 	ship, isNew := &c.Order.Shipment, c.Before.OpenCalls == 0
 	switch {
-	case isNew && (payerUnchecked(&c.Order) || currentShipDate(pass.Account, ship, c.Before.Now) != ship.ShipDate):
+	case isNew && (payerUnchecked(&c.Order) || crosses(&c.Order, pass.Account) || currentShipDate(pass.Account, ship, c.Before.Now) != ship.ShipDate):
 		return false
 	case c.Order.RemoteID != "":
 		return true

@@ -20,6 +20,9 @@ func (a *Attempt) recordAndCall(ctx context.Context, lookup machine.Conclusion) 
 	if a.foreignPayer(a.Order.Carrier) {
 		return a.refuseForeignPayer(ctx, lookup), nil
 	}
+	if crosses(&a.Order, a.pass.Account) {
+		return a.refuseCrossing(ctx, lookup), nil
+	}
 	a.SetShipDate(currentShipDate(a.pass.Account, &a.Order.Shipment, a.DatabaseTime(a.cfg.Now())))
 
 	// If an earlier call was sent, the order was quoted before it. An assumed call may never have been sent.

@@ -59,8 +59,9 @@ const scanColumn = `coalesce((
 
 const rfc3339 = `'YYYY-MM-DD"T"HH24:MI:SS"Z"'`
 
-// CoveredByRevision reports whether the label's revision covers all that it shows. A manifest, a scan, a cancellation or another
-// version does not raise the revision, so that it cannot fail a caller's conditional update.
+// CoveredByRevision reports whether the label's revision covers all that it shows. A manifest, a scan, a cancellation, another
+// version or a change of the accounts does not raise the revision, so that it cannot fail a caller's conditional update.
 func (l *Label) CoveredByRevision() bool {
-	return l.ManifestID == uuid.Nil() && l.Scan.State == "" && !l.Standing.HasVersions && !strings.Contains(l.Standing.Obstacles, string(shippable.Cancelled))
+	return l.ManifestID == uuid.Nil() && l.Scan.State == "" && !l.Standing.HasVersions && !strings.Contains(l.Standing.Obstacles, string(shippable.Cancelled)) &&
+		!strings.Contains(l.Standing.Obstacles, string(shippable.Test))
 }

@@ -10,24 +10,28 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"waybill/carrier/carrierkind"
 	"waybill/internal/errdetail"
 	"waybill/outbox/internal/labelid"
 	"waybill/storage/accountid"
 )
 
 // checkSale guards against mistakes in a Bought verdict, which cannot be undone. It sets the decision's
-// account as the configuration spells it. ErrLabelKnown takes precedence over a wrong account number.
+// account as the configuration spells it, and marks a sandbox's label as a test label.
+// ErrLabelKnown takes precedence over a wrong account number.
 func checkSale(ctx context.Context, tx pgx.Tx, s Settlement, current string, d *Decision) error {
 	sale := labelid.Sale{IntentID: s.IntentID, Carrier: current, Account: s.Account, Label: s.Label, At: d.BoughtAt}
-	if s.Carrier != "" {
-		names, err := accountid.Load(ctx, tx)
-		if err != nil {
-			return err
-		}
-		// A removed account may share its name with a later one.
-		if s.Carrier != names.Name(current) {
-			sale.Carrier = names.ID(s.Carrier)
-		}
+	names, err := accountid.Load(ctx, tx)
+	if err != nil {
+		return err
+	}
+	// A removed account may share its name with a later one.
+	if s.Carrier != "" && s.Carrier != names.Name(current) {
+		sale.Carrier = names.ID(s.Carrier)
+	}
+	if d.Conclusion.Label != nil && names.Environment(sale.Carrier) == carrierkind.InSandbox { // A preview has no conclusion.
+		d.Conclusion.Label = new(*d.Conclusion.Label)
+		d.Conclusion.Label.Test = true
 	}
 	if sale.Carrier != current {
 		if err := changeCarrier(ctx, tx, sale, current); err != nil {

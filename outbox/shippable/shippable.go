@@ -8,6 +8,7 @@
 //	current                              yes                   yes                  yes
 //	current, but needs a confirmation    after a confirmation  yes                  yes
 //	held, being replaced or cancelled    no                    no                   yes
+//	a test label among real ones         no                    no                   yes
 //	replaced, or not live                no                    no                   no
 //
 // A label needs a confirmation if a stop of its parcel has ended without a supervisor's action. See [ConfirmationsOf].
@@ -40,6 +41,7 @@ const (
 	Cancelled     Obstacle = "cancelled"      // Its order is cancelled or its parcel is stopped, whatever became of the void.
 	BeingReplaced Obstacle = "being_replaced" // A later version is being bought.
 	Held          Obstacle = "held"
+	Test          Obstacle = "test" // See [IsTestAmongReal].
 )
 
 // ParcelStopped is the timeline's reason for an operator's cancellation of a purchased order. It applies to the earlier labels too,
@@ -54,7 +56,7 @@ func (all Obstacles) Has(o Obstacle) bool { return slices.Contains(all, o) }
 
 // ToPrinting returns the first obstacle that also prevents printing the label by its id, or "".
 func (all Obstacles) ToPrinting() Obstacle {
-	if len(all) == 0 || (Obstacles{Cancelled, BeingReplaced, Held}).Has(all[0]) {
+	if len(all) == 0 || (Obstacles{Cancelled, BeingReplaced, Held, Test}).Has(all[0]) {
 		return ""
 	}
 	return all[0]
@@ -74,12 +76,21 @@ func obstacles(l string) string {
 		when(`bool_or(v.later AND v.state = 'live')`, Replaced) +
 		when(`EXISTS (SELECT `+cancellation(l)+`) OR bool_or(v.later AND (SELECT reason = '`+ParcelStopped+`' `+cancellation("v")+`))`, Cancelled) +
 		when(`bool_or(v.later AND v.state = 'buying')`, BeingReplaced) +
-		when(l+`.held`, Held) + `NULL], NULL)`
+		when(l+`.held`, Held) +
+		when(IsTestAmongReal(l), Test) + `NULL], NULL)`
+}
+
+// IsTestAmongReal returns the SQL condition that a label is a test label in an installation that sells real ones. Beside a production
+// account, that includes every label of the simulator. The condition changes with carriers.yaml, which marks nothing for the derived
+// tables, so they must not leave out a label because of it. Each subquery runs once per statement.
+func IsTestAmongReal(l string) string {
+	return `(` + l + `.test_mode AND (SELECT sells_real_labels()) OR ` + l + `.carrier = ANY ((SELECT simulated_test_accounts())::text[]))`
 }
 
 // Stopped returns the SQL condition that a label has an obstacle which is more than a delay. Its box must be pulled.
+// [Test] does not count, because the labels that were printed to try a sandbox are on no box.
 func Stopped(l string) string {
-	return fmt.Sprintf(`NOT %s <@ '{%s, %s}'`, ObstaclesOf(l), BeingReplaced, Held)
+	return fmt.Sprintf(`NOT %s <@ '{%s, %s, %s}'`, ObstaclesOf(l), BeingReplaced, Held, Test)
 }
 
 // ConfirmationsOf returns SQL for the reasons why a label without obstacles needs a supervisor's confirmation. Each names a stop

@@ -5,6 +5,9 @@
 // and the new name share one queue, one pause and one spend limit.
 //
 // Moving the rows instead would rewrite every label, and change the ids of findings.
+//
+// An entry that leaves or enters its sandbox gets another id, so that no test order is bought with real money, and no real
+// order gets a test label.
 package accountid
 
 import (
@@ -13,6 +16,8 @@ import (
 	"fmt"
 
 	"github.com/jackc/pgx/v5"
+
+	"waybill/carrier/carrierkind"
 )
 
 // NameSQL returns SQL for the current name of the account whose id is the given expression.
@@ -31,6 +36,15 @@ type Record struct {
 
 	// Latest is true for the account's current record.
 	Latest bool
+
+	// Environment is empty if no process has recorded it.
+	Environment carrierkind.Environment
+
+	// Configured is true if the process that started last has the account.
+	Configured bool
+
+	// lastSale is set only by [History.loadSales].
+	lastSale *sale
 }
 
 // History is all records: first the current ones, and within each group the most recently used.
@@ -39,7 +53,8 @@ type History []Record
 // Load reads the history.
 func Load(ctx context.Context, db Querier) (History, error) {
 	rows, _ := db.Query(ctx, `
-		SELECT carrier, name, kind, fingerprint, settings, latest FROM account_names ORDER BY latest DESC, named_at DESC, carrier, name`)
+		SELECT carrier, name, kind, fingerprint, settings, latest, environment, configured
+		FROM account_names ORDER BY latest DESC, named_at DESC, carrier, name`)
 	h, err := pgx.CollectRows(rows, pgx.RowToStructByPos[Record])
 	if err != nil {
 		return nil, fmt.Errorf("reading the names of carrier accounts: %w", err)

@@ -5,11 +5,17 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"waybill/carrier/carrierkind"
 )
 
-// Account is an entry of carriers.yaml. ID is empty unless the file states it.
+// Account is an entry of carriers.yaml, with the fields of catalog.Identity. ID is empty unless the file states it.
 type Account struct {
 	Name, ID, Kind, Number, Fingerprint, Settings string
+
+	Environment carrierkind.Environment
+	KeySelects  bool
+	Clues       map[string]carrierkind.Environment
 }
 
 // ErrAmbiguous means that an account with a new name may be one of several.
@@ -20,9 +26,14 @@ var ErrAmbiguous = errors.New("the rename is ambiguous")
 func (h History) Match(accounts []Account, reserved []string) (map[string]string, error) {
 	m := matcher{history: h, open: slices.Clone(accounts), ids: map[string]string{}, taken: map[string]bool{}}
 	for _, a := range accounts {
-		if a.ID != "" {
-			m.assign(a, a.ID)
+		if a.ID == "" {
+			continue
 		}
+		if h.crosses(a, a.ID) {
+			return nil, fmt.Errorf("account %s: %w: the id %s belongs to a %s account; remove the id, or set an unused one",
+				a.Name, ErrCrossing, a.ID, h.latest(a.ID).environmentFor(a))
+		}
+		m.assign(a, a.ID)
 	}
 	sameAccount := func(a Account, r Record) bool { return r.Latest && r.Fingerprint == a.Fingerprint }
 	usedBefore := func(a Account, r Record) bool { return r.Name == a.Name && r.Fingerprint == a.Fingerprint }
@@ -83,7 +94,7 @@ func (m *matcher) assign(a Account, id string) {
 // candidates returns the free ids that fit an account, in the order of the history.
 func (m *matcher) candidates(a Account, fits rule) (ids []string) {
 	for _, r := range m.history {
-		if !m.taken[r.ID] && fits(a, r) {
+		if !m.taken[r.ID] && fits(a, r) && !m.history.crosses(a, r.ID) {
 			ids = append(ids, r.ID)
 		}
 	}
@@ -103,7 +114,9 @@ func (m *matcher) first(fits rule) {
 func (m *matcher) unique(fits rule) {
 	for _, a := range slices.Clone(m.open) {
 		ids := m.candidates(a, fits)
-		rival := func(other Account) bool { return other.Name != a.Name && fits(other, m.history.latest(ids[0])) }
+		rival := func(other Account) bool {
+			return other.Name != a.Name && slices.Contains(m.candidates(other, fits), ids[0])
+		}
 		if len(ids) == 1 && !slices.ContainsFunc(m.open, rival) {
 			m.assign(a, ids[0])
 		}

@@ -7,17 +7,20 @@ import (
 	"github.com/stretchr/testify/require"
 	"golang.org/x/sync/errgroup"
 
+	"waybill/carrier/carrierkind"
 	"waybill/test"
 	"waybill/test/testdb"
 )
 
 func TestMain(m *testing.M) { test.Main(testdb.Lending{M: m}) }
 
-// file parses accounts of the form NAME:NUMBER[/SETTINGS][@KIND][=ID].
+// file parses accounts of the form NAME:NUMBER[/SETTINGS][@KIND][!ENVIRONMENT][=ID].
 func file(text string) (accounts []Account) {
 	for field := range strings.FieldsSeq(text) {
 		var a Account
 		field, a.ID, _ = strings.Cut(field, "=")
+		field, environment, _ := strings.Cut(field, "!")
+		a.Environment = carrierkind.Environment(environment)
 		field, a.Kind, _ = strings.Cut(field, "@")
 		field, a.Settings, _ = strings.Cut(field, "/")
 		a.Name, a.Number, _ = strings.Cut(field, ":")
@@ -61,6 +64,17 @@ func TestRegisterFindsIDs(t *testing.T) {
 		"NewIDPreventsARename":   {"a:X, b:X=b", "b=b"},
 		"IDFromBeforeAnyRecord":  {"b:X=a", "a=a b=a"},
 		"IDIsAnotherAccountName": {"b:X=a a:Y", "a=a-2 a-2=a-2 b=a"},
+
+		"LeavesSandbox":          {"a:X!sandbox, a:X!production", "a=a-2 a-2=a-2"},
+		"LeavesSandboxHost":      {"a:X!sandbox, a:Y!local", "a=a-2 a-2=a-2"},
+		"LeavesSandboxRenamed":   {"a:X!sandbox, b:X!production", "b=b"},
+		"EntersSandbox":          {"a:X!production, a:X!sandbox", "a=a-2 a-2=a-2"},
+		"ReturnsToProduction":    {"a:X!production, a:X!sandbox, a:X!production", "a=a"},
+		"SandboxKeptBeside":      {"a:X!sandbox, a:X!production t:X!sandbox", "a=a-2 a-2=a-2 t=a"},
+		"SandboxAddedAgain":      {"a:X!sandbox, a:X!production, a:X!production t:X!sandbox=a", "a=a-2 a-2=a-2 t=a"},
+		"RenamedBesideSandbox":   {"a:X!production, b:X!production t:X!sandbox", "a=a b=a t=t"},
+		"LeavesSandboxWithNewID": {"a:X!sandbox=one, a:X!production=two", "a=two two=two"},
+		"LeavesItsProxy":         {"a:X!local, a:Y!production", "a=a"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -91,10 +105,25 @@ func TestRegisterFindsIDs(t *testing.T) {
 	}
 }
 
+func TestIDCannotCrossEnvironments(t *testing.T) {
+	t.Parallel()
+	for first, second := range map[string]string{
+		"a:X!sandbox=a":     "a:X!production=a",
+		"a:X!production":    "b:X!sandbox=a",
+		"a:X@sim!simulator": "a:Y@ups!production=a",
+	} {
+		db := testdb.New(t)
+		_, err := Register(t.Context(), db, file(first), "test")
+		require.NoError(t, err)
+		_, err = Register(t.Context(), db, file(second), "test")
+		require.ErrorIs(t, err, ErrCrossing, second)
+	}
+}
+
 func TestChangesAreAuditedOnce(t *testing.T) {
 	t.Parallel()
 	db := testdb.New(t)
-	for _, start := range []string{"a:X", "b:X", "b:Y"} {
+	for _, start := range []string{"a:X", "b:X", "b:Y!sandbox", "b:Y!production"} {
 		var processes errgroup.Group
 		for range 4 {
 			processes.Go(func() error {
@@ -107,6 +136,7 @@ func TestChangesAreAuditedOnce(t *testing.T) {
 	entries := testdb.Column[string](t, db, `SELECT concat_ws(' ', action, subject, reason) FROM audit_log ORDER BY entry_id`)
 	require.Equal(t, []string{
 		"account.rename a renamed from a to b in carriers.yaml", "account.change a base_url or account changed in carriers.yaml",
+		"account.change a changed from sandbox to production in carriers.yaml, so b is now the account with the id b",
 	}, entries)
 }
 
@@ -121,7 +151,7 @@ func TestRenameDuringTheUpgradeIsSuspected(t *testing.T) {
 	} {
 		got, err := History{}.plan(file(text), []usage{{"a", "X"}, {"a", ""}})
 		require.NoError(t, err)
-		got.IDs = nil
+		got.IDs, got.Environments = nil, nil
 		require.Equal(t, want, got, text)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
 
+	"waybill/carrier/carrierkind"
 	"waybill/storage/audit"
 )
 
@@ -21,6 +22,12 @@ type Plan struct {
 
 	// Changed lists the ids of the accounts whose base URL or account number changes.
 	Changed []string
+
+	// Crossings lists the entries that become another account, because they leave or enter a test environment.
+	Crossings []Crossing
+
+	// Environments holds the environment of every current and former account by id, as far as it is known.
+	Environments map[string]carrierkind.Environment
 
 	// Suspects lists the new accounts that may be renamed ones. Their From has sold labels under the same
 	// account number but has no record, because only earlier releases have used it.
@@ -37,6 +44,9 @@ type usage struct{ ID, Number string }
 func Preview(ctx context.Context, db Querier, accounts []Account) (Plan, error) {
 	h, err := Load(ctx, db)
 	if err != nil {
+		return Plan{}, err
+	}
+	if err := h.loadSales(ctx, db); err != nil {
 		return Plan{}, err
 	}
 	// A loose index scan: one probe per account.
@@ -66,6 +76,7 @@ func (h History) plan(accounts []Account, used []usage) (p Plan, err error) {
 	if p.IDs, err = h.Match(accounts, unrecorded); err != nil {
 		return Plan{}, err
 	}
+	h.planCrossings(&p, accounts)
 	for _, a := range accounts {
 		id := p.IDs[a.Name]
 		known := h.latest(id).Latest || slices.Contains(unrecorded, id)
@@ -85,7 +96,8 @@ func (h History) plan(accounts []Account, used []usage) (p Plan, err error) {
 }
 
 // Register finds the ids of a starting process's accounts, makes their names the current ones, and writes
-// each change to the audit log. The error wraps ErrAmbiguous if an account needs an explicit id.
+// each change to the audit log. The error wraps ErrAmbiguous if an account needs an explicit id, and ErrCrossing if
+// an account must not have its id.
 func Register(ctx context.Context, db *pgxpool.Pool, accounts []Account, actor string) (p Plan, err error) {
 	// The reads must see the commit of the process that held the lock before.
 	err = pgx.BeginTxFunc(ctx, db, pgx.TxOptions{IsoLevel: pgx.ReadCommitted}, func(tx pgx.Tx) error {
@@ -99,12 +111,15 @@ func Register(ctx context.Context, db *pgxpool.Pool, accounts []Account, actor s
 			return err
 		}
 		batch := &pgx.Batch{}
+		batch.Queue(`UPDATE account_names SET configured = false WHERE configured`)
 		for _, a := range accounts {
 			batch.Queue(`UPDATE account_names SET latest = false WHERE carrier = $1 AND latest`, p.IDs[a.Name])
 			batch.Queue(`
-				INSERT INTO account_names (carrier, name, kind, fingerprint, settings, latest) VALUES ($1, $2, $3, $4, $5, true)
-				ON CONFLICT (carrier, name, fingerprint) DO UPDATE SET settings = $5, named_at = clock_timestamp(), latest = true`,
-				p.IDs[a.Name], a.Name, a.Kind, a.Fingerprint, a.Settings)
+				INSERT INTO account_names (carrier, name, kind, fingerprint, settings, environment, latest, configured)
+				VALUES ($1, $2, $3, $4, $5, $6, true, true)
+				ON CONFLICT (carrier, name, fingerprint) DO UPDATE
+				SET settings = $5, environment = $6, named_at = clock_timestamp(), latest = true, configured = true`,
+				p.IDs[a.Name], a.Name, a.Kind, a.Fingerprint, a.Settings, a.Environment)
 		}
 		const record = audit.Insert + `VALUES ($1, $2, $3, $4)`
 		for _, r := range p.Renames {
@@ -112,6 +127,11 @@ func Register(ctx context.Context, db *pgxpool.Pool, accounts []Account, actor s
 		}
 		for _, id := range p.Changed {
 			batch.Queue(record, actor, audit.ChangeAccount, id, "base_url or account changed in carriers.yaml")
+		}
+		for _, c := range p.Crossings {
+			batch.Queue(`UPDATE account_names SET environment = $2 WHERE carrier = $1 AND latest`, c.FromID, c.From)
+			batch.Queue(record, actor, audit.ChangeAccount, c.FromID,
+				fmt.Sprintf("changed from %s to %s in carriers.yaml, so %s is now the account with the id %s", c.From, c.To, c.Name, c.ToID))
 		}
 		return tx.SendBatch(ctx, batch).Close()
 	})

@@ -20,7 +20,9 @@ import (
 	"waybill/carrier/carrierkind"
 	"waybill/simulator"
 	"waybill/test/accounts"
+	"waybill/test/rig"
 	"waybill/test/testdb"
+	"waybill/test/testfile"
 )
 
 // startSandboxes returns the URL of the simulator's sandboxes. To save the test from waiting for a rate limit, their
@@ -125,4 +127,77 @@ func TestEverySandboxSellsTestLabels(t *testing.T) {
 			}
 		})
 	}
+}
+
+func TestLeavingTheSandbox(t *testing.T) {
+	t.Parallel()
+	sim, url, _ := startSandboxes(t)
+	sandbox := fmt.Sprintf(`kind: easypost, secret_env: KEY, sandbox: true, base_url: "%seasypost/v2"`, url)
+	production := strings.NewReplacer("sandbox: true, ", "", "/sandbox/", "/").Replace(sandbox)
+	path := writeEntries(t, "easypost", "{"+sandbox+"}")
+	s := newStack(t, nil, settings{carriers: path, env: []string{"KEY=key"}})
+	api, worker := s.startAPI(), s.startWorker()
+	restart := func(entries ...string) {
+		api.terminate()
+		worker.terminate()
+		require.NoError(t, os.WriteFile(path, []byte(testfile.Read(t, writeEntries(t, "easypost", entries...))), 0o600))
+		api, worker = s.startAPI(), s.startWorker()
+	}
+	orderAt := func(account string, n, version int) order {
+		return order{key: fmt.Sprint("label:", n, ":", version), body: fmt.Sprintf(`{"order_id": %d, "parcel_no": 1, "label_version": %d, "carrier": %q,
+			"service": "GroundAdvantage", "weight_g": 900, "dimensions_mm": {"length": 300, "width": 200, "height": 120}, %s}`, n, version, account, toPortland)}
+	}
+	buy := func(o order) answer {
+		a, err := s.submit(t.Context(), o, "Prefer", "wait=30")
+		require.NoError(t, err)
+		return a
+	}
+	send := func(method, path string) gjson.Result {
+		a, err := s.do(t.Context(), method, api.URL+path, "")
+		require.NoError(t, err)
+		return gjson.ParseBytes(a.body)
+	}
+	obstacles := func(a answer) string {
+		require.Equal(t, http.StatusCreated, a.status, "%s", a.body)
+		return send(http.MethodGet, "/v1/labels/"+gjson.GetBytes(a.body, "label_id").Str).Get("do_not_ship").Raw
+	}
+
+	first := buy(orderAt("easypost", 1, 1))
+	require.Empty(t, obstacles(first))
+	s.awaitCount(1, `SELECT count(*) FROM labels WHERE document_state = 'stored'`)
+	s.operate("accounts", "pause", "easypost", "--actor=ada", "--why=test")
+	cancelled, kept := s.postOnce(orderAt("easypost", 2, 1)), s.postOnce(orderAt("easypost", 3, 1))
+	s.awaitCount(2, `SELECT count(*) FROM dispatch_tickets`)
+
+	restart("{" + production + "}")
+	s.exec(`UPDATE carrier_accounts SET paused_by = NULL, pause_reason = '', paused_at = NULL`)
+	require.Equal(t, `["test"]`, obstacles(first))
+	heavier := orderAt("easypost", 1, 1)
+	heavier.body = strings.Replace(heavier.body, "900", "901", 1)
+	for _, o := range []order{orderAt("easypost", 1, 1), heavier} {
+		refused := s.postOnce(o)
+		require.Equal(t, "409 parcel_already_labelled", refused.said())
+		require.Equal(t, "test_label", gjson.GetBytes(refused.body, "reason").Str)
+	}
+	require.Empty(t, obstacles(buy(orderAt("easypost", 1, 2))))
+
+	s.exec(`
+		INSERT INTO unserved_accounts VALUES ('easypost', now() - interval '1 minute', now() + interval '1 minute')
+		ON CONFLICT (carrier) DO UPDATE SET since = excluded.since, checked_at = excluded.checked_at`)
+	rig.Drain(t, "the test order waits for its removed account", func() int {
+		if send(http.MethodGet, "/v1/intents/"+cancelled.intentID()).Get("waiting.reason").Str == "account_removed" {
+			return 0
+		}
+		return 1
+	})
+	require.Equal(t, "rejected", send(http.MethodDelete, "/v1/intents/"+cancelled.intentID()).Get("state").Str)
+	require.Empty(t, obstacles(buy(orderAt("easypost", 2, 2))))
+
+	restart("{"+production+"}", "{name: trial, "+sandbox+"}")
+	s.awaitCount(1, `SELECT count(*) FROM labels WHERE test_mode AND intent_id = '`+kept.intentID()+`'`)
+	for range 2 {
+		require.Equal(t, `["test"]`, obstacles(buy(orderAt("trial", 4, 1))), "a sandbox that an order names still sells and replays")
+	}
+	require.Equal(t, 2, s.count(`SELECT count(*) FROM labels WHERE NOT test_mode`))
+	require.Len(t, sim.Entries(), 5)
 }

@@ -28,6 +28,7 @@ func (c doctorCommand) checkGoLive(p *command.Process, r *report, carriers *cata
 	production := slices.ContainsFunc(carriers.Names(), carriers.IsProduction)
 	r.advise("production account", production, "every account is a sandbox or the simulator, so no label can be shipped",
 		`Run "waybill init" in a new folder (/etc/waybill for systemd), with a new database, the production credentials and no --sandbox.`)
+	checkDefaultAccount(r, carriers)
 	checkSender(r, carriers, production)
 	checkSpendLimits(r, carriers)
 	c.withDatabase(p, r, checkInUse)
@@ -129,4 +130,13 @@ func (c doctorCommand) checkNightly(p *command.Process, r *report) {
 func isLoopback(addr string) bool {
 	host, _, _ := net.SplitHostPort(addr)
 	return addr == "" || host == "localhost" || net.ParseIP(host).IsLoopback()
+}
+
+// checkDefaultAccount warns if the default is a sandbox or the simulator although another account can sell real labels.
+func checkDefaultAccount(r *report, carriers *catalog.Catalog) {
+	name := carriers.DefaultCarrier
+	if carriers.Environment(name).IsTestBeside(carrierkind.InProduction) && slices.ContainsFunc(carriers.Names(), carriers.IsProduction) {
+		r.warn("default account", "orders without a carrier get labels from "+name+", which cannot be shipped",
+			"Set default_carrier in carriers.yaml to a production account.")
+	}
 }

@@ -80,7 +80,7 @@ func checkNoneWaiting(ctx context.Context, r *report, pool *pgxpool.Pool) {
 func checkFile(ctx context.Context, r *report, pool *pgxpool.Pool, carriers *catalog.Catalog, running fleet.Snapshot) {
 	const name = "carriers.yaml"
 	plan, err := accountid.Preview(ctx, pool, fleet.AccountsOf(carriers))
-	if errors.Is(err, accountid.ErrAmbiguous) {
+	if errors.Is(err, accountid.ErrAmbiguous) || errors.Is(err, accountid.ErrCrossing) {
 		r.check(name, err, `No API or worker starts with this file. "waybill accounts list" shows the ids.`)
 		return
 	}
@@ -99,6 +99,10 @@ func checkFile(ctx context.Context, r *report, pool *pgxpool.Pool, carriers *cat
 	for _, id := range plan.Changed {
 		r.warn(name, "this file changes the base_url or account number of account "+id,
 			"It keeps its work, pause and spend. If it is another account, give it a new id.")
+	}
+	for _, c := range plan.Crossings {
+		r.warn(name, fmt.Sprintf("this file changes account %s from %s to %s, so it becomes the account with the id %s", c.Name, c.From, c.To, c.ToID),
+			"Its unfinished orders stay with the id "+c.FromID+". Cancel them, or keep the former entry under another name.")
 	}
 	for _, s := range plan.Suspects {
 		r.warn(name, "account "+s.To+" is new, but "+s.From+" has sold labels under its account number",

@@ -85,3 +85,18 @@ func TestDoctorWarnsOfAProductionAccountWithoutASpendLimit(t *testing.T) {
 	checkSpendLimits(&report{out: &out}, carriers)
 	require.Regexp(t, `^warn  spend limit of open: .*\n.*\n$`, out.String())
 }
+
+func TestDoctorWarnsOfADefaultAccountThatSellsTestLabels(t *testing.T) {
+	t.Parallel()
+	for file, want := range map[string]bool{
+		`{default_carrier: sim, carriers: [{kind: sim}, {kind: easypost, secret_env: EZAK1}]}`:      true,
+		`{default_carrier: easypost, carriers: [{kind: sim}, {kind: easypost, secret_env: EZAK1}]}`: false,
+		`{default_carrier: sim, carriers: [{kind: sim, base_url: "http://carriersim:8090"}]}`:       false,
+	} {
+		carriers, err := catalog.Load(testfile.Temp(t, "carriers.yaml", file), func(name string) string { return name })
+		require.NoError(t, err)
+		var out strings.Builder
+		checkDefaultAccount(&report{out: &out}, carriers)
+		require.Equal(t, want, strings.HasPrefix(out.String(), "warn  default account"), file)
+	}
+}

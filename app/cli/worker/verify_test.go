@@ -72,10 +72,10 @@ func TestVerifyReportsWhatDoesNotHold(t *testing.T) {
 
 func TestVerifyRefusesProduction(t *testing.T) {
 	t.Parallel()
-	set := accounts.Start(t, `"URL"`, `"https://production.invalid"`)
+	set := accounts.Start(t, `"URL/ups"`, `"https://production.invalid"`)
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel() // so that nothing is sent even if the guard is broken
-	err := verifyCarrier{Name: "sim", Carriers: set.Path}.Run(&command.Process{Ctx: ctx})
+	err := verifyCarrier{Name: "ups", Carriers: set.Path}.Run(&command.Process{Ctx: ctx})
 	require.ErrorContains(t, err, "add --production")
 }
 

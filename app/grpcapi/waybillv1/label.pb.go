@@ -202,8 +202,8 @@ type Label struct {
 	Return bool `protobuf:"varint,37,opt,name=return,proto3" json:"return,omitempty"`
 	// The id of the parcel's current label, if that is a later one.
 	ReplacedBy string `protobuf:"bytes,38,opt,name=replaced_by,json=replacedBy,proto3" json:"replaced_by,omitempty"`
-	// The reasons not to ship the label: `discarded`, `voided`, `voiding`, `replaced`, `cancelled`, `being_replaced` and
-	// `held`. New reasons may be added. CreateLabel does not set this field, so read the label before you ship it.
+	// The reasons not to ship the label: `discarded`, `voided`, `voiding`, `replaced`, `cancelled`, `being_replaced`,
+	// `held` and `test`. New reasons may be added. CreateLabel does not set this field, so read the label before you ship it.
 	DoNotShip []string `protobuf:"bytes,39,rep,name=do_not_ship,json=doNotShip,proto3" json:"do_not_ship,omitempty"`
 	// Why the console's waves wait for a supervisor's confirmation: `earlier_held`, `later_voided`, `void_refused` or
 	// `hold_released`. New reasons may be added.

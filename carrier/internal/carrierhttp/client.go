@@ -35,6 +35,7 @@ type Client struct {
 
 	secret     atomic.Pointer[string]
 	secretFile string
+	kind       string
 	authorize  func(*http.Request, string)
 }
 
@@ -49,6 +50,9 @@ type Config struct {
 	// Secret is the API key or OAuth client secret. SecretFile, if set, is read again whenever the
 	// carrier refuses the credentials, so rotation needs no restart.
 	Secret, SecretFile string
+
+	// Kind must be set for a kind of carrier whose key selects the sandbox.
+	Kind string
 
 	// Authorize adds the current secret to an API request. It is nil for carriers that use [Tokens].
 	Authorize func(req *http.Request, secret string)
@@ -72,7 +76,7 @@ func New(cfg Config) (*Client, error) {
 	transport.OnProxyConnectResponse = checkTunnel
 	copyNetwork(transport, cfg.Network)
 	httptap.Install(transport)
-	c := &Client{base: base, secretFile: cfg.SecretFile, authorize: cfg.Authorize, http: &http.Client{
+	c := &Client{base: base, secretFile: cfg.SecretFile, kind: cfg.Kind, authorize: cfg.Authorize, http: &http.Client{
 		Transport: transport,
 		// A 307 would carry the address and the secret to whatever host it names.
 		CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse },

@@ -56,13 +56,15 @@ func (c *Client) observe(req *http.Request, a Answer) Answer {
 	return a
 }
 
-// rereadSecret keeps the current secret if the file is missing or empty, as it may be during rotation.
+// rereadSecret keeps the current secret if the file is missing or empty, as it may be during rotation. It also does so if the new key
+// would enter or leave the sandbox, because that makes another account, which only a restart may begin to use.
 func (c *Client) rereadSecret() {
 	if c.secretFile == "" {
 		return
 	}
 	content, err := settingsfile.Read(c.secretFile, settingsfile.Credentials)
-	if secret := strings.TrimSpace(string(content)); err == nil && secret != "" {
+	secret := strings.TrimSpace(string(content))
+	if err == nil && secret != "" && carrierkind.IsSandbox(c.kind, c.base.Hostname(), secret, false) == c.Sandbox(c.kind, false) {
 		c.secret.Store(&secret)
 	}
 }

@@ -25,7 +25,7 @@ func (a *Client) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	if failed != nil {
 		return *failed
 	}
-	return answer.Conclude(a.dialect.judge(p, a.cfg.Currency, answer), p.Shipment, false)
+	return answer.Conclude(a.dialect.judge(p, a.cfg.Currency, answer), p.Shipment, a.cfg.TestLabels)
 }
 
 // judge decides what a response to a purchase proves.

@@ -40,6 +40,9 @@ type Config struct {
 	// Sandbox makes a [Connector] buy only while it declares that it is a sandbox.
 	Sandbox bool `yaml:"-"`
 
+	// TestLabels makes a [Client] mark its labels as test labels. A [Connector] follows its declaration instead.
+	TestLabels bool `yaml:"-"`
+
 	// Secret is sent as a bearer token. SecretFile, if set, is read again when the secret is refused.
 	Secret     string `yaml:"-"`
 	SecretFile string `yaml:"-"`

@@ -22,6 +22,9 @@ func (a *Client) Find(ctx context.Context, q carrier.Query) ([]carrier.Label, er
 	if err != nil {
 		return nil, fmt.Errorf("looking up reference %s: %w", q.Reference, err)
 	}
+	for i := range labels {
+		labels[i].Test = a.cfg.TestLabels
+	}
 	return labels, nil
 }
 

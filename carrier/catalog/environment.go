@@ -1,0 +1,104 @@
+package catalog
+
+import (
+	"cmp"
+	"net/url"
+
+	"waybill/carrier"
+	"waybill/carrier/carrierkind"
+	"waybill/carrier/connector"
+)
+
+// Environment returns the named account's environment, or "" for an unknown name. A connector that declares itself a sandbox
+// is one, even if its entry does not say so.
+func (c *Catalog) Environment(name string) carrierkind.Environment {
+	account, ok := c.carriers[name]
+	if !ok {
+		return ""
+	}
+	if conn, ok := account.carrier.(connector.Account); ok {
+		if d := conn.Declared(); d != nil && d.Sandbox {
+			return carrierkind.InSandbox
+		}
+	}
+	return account.environment()
+}
+
+// IsProduction reports whether the named account's entry allows it to charge real money: it is neither in the
+// carrier's test environment nor served from this machine, as the simulator is. A connector on this machine counts as
+// production, because the carrier behind it is elsewhere.
+func (c *Catalog) IsProduction(name string) bool { return c.carriers[name].isProduction() }
+
+// IsTestAmongReal reports whether the named account sells test labels while another account sells real ones.
+func (c *Catalog) IsTestAmongReal(name string) bool {
+	own := c.Environment(name)
+	if own != carrierkind.InSandbox && own != carrierkind.InSimulator {
+		return false
+	}
+	for other := range c.carriers {
+		if own.IsTestBeside(c.Environment(other)) {
+			return true
+		}
+	}
+	return false
+}
+
+// SellsTestLabels reports whether the named account's labels are marked as test labels.
+func (c *Catalog) SellsTestLabels(name string) bool {
+	return c.Environment(name) == carrierkind.InSandbox || c.carriers[name].entry.testLabels
+}
+
+// markSimulators makes the simulator sell test labels if the file also has a production account.
+func (c *Catalog) markSimulators() (err error) {
+	for name, account := range c.carriers {
+		if account.entry.Kind == carrierkind.Simulator && c.IsTestAmongReal(name) {
+			account.entry.testLabels = true
+			if account.carrier, err = account.entry.adapter(); err != nil {
+				return err
+			}
+			c.carriers[name] = account
+		}
+	}
+	return nil
+}
+
+// environment depends only on the entry and its secret.
+func (l listed) environment() carrierkind.Environment {
+	sandboxer, ok := l.carrier.(carrier.Sandboxer)
+	u, err := url.Parse(l.baseURL)
+	switch {
+	case l.entry.Kind == carrierkind.Simulator:
+		return carrierkind.InSimulator
+	case ok && sandboxer.Sandbox():
+		return carrierkind.InSandbox
+	case err == nil && carrierkind.IsLocal(u.Hostname()):
+		return carrierkind.OnThisMachine
+	}
+	return carrierkind.InProduction
+}
+
+func (l listed) isSandbox() bool { return l.environment() == carrierkind.InSandbox }
+
+func (l listed) isProduction() bool {
+	e := l.environment()
+	return e == carrierkind.InProduction || e == carrierkind.OnThisMachine && l.entry.Kind == carrierkind.Connector
+}
+
+// clues returns the [Identity.Clues] of an entry.
+func (e entry) clues() map[string]carrierkind.Environment {
+	kind, _ := carrierkind.Named(e.Kind)
+	e.Sandbox = true
+	_, settings := e.hashes()
+	clues := map[string]carrierkind.Environment{settings: carrierkind.InSandbox}
+
+	e.identityURL = cmp.Or(kind.SandboxIdentityURL, kind.SandboxURL)
+	fingerprint, settings := e.hashes()
+	clues[settings] = carrierkind.InSandbox
+	if kind.URL != kind.SandboxURL {
+		clues[fingerprint] = carrierkind.InSandbox
+		e.identityURL = cmp.Or(kind.IdentityURL, kind.URL)
+		fingerprint, _ = e.hashes()
+		clues[fingerprint] = carrierkind.InProduction
+	}
+	return clues
+}

@@ -1,0 +1,38 @@
+-- A sandbox and its production account are two accounts. environment is a carrierkind.Environment, and is empty until a process
+-- records it. configured marks the accounts of the process that started last.
+ALTER TABLE account_names
+    ADD COLUMN environment text NOT NULL DEFAULT '',
+    ADD COLUMN configured boolean NOT NULL DEFAULT false;
+
+-- A connector may declare that it is a sandbox although its entry does not say so. Waybill has validated the declaration, but
+-- Postgres refuses some valid JSON, so a pattern reads it.
+CREATE VIEW real_accounts AS
+    SELECT carrier, environment FROM account_names AS n
+    WHERE configured AND environment IN ('production', 'local') AND NOT EXISTS (
+        SELECT FROM connector_declarations AS d
+        WHERE d.fingerprint = n.fingerprint AND convert_from(d.declaration, 'UTF8') ~ '"sandbox"\s*:\s*true'
+    );
+
+CREATE FUNCTION sells_real_labels() RETURNS boolean
+LANGUAGE plpgsql STABLE SET jit = off AS $$
+BEGIN
+    RETURN EXISTS (SELECT FROM real_accounts);
+END $$;
+
+CREATE FUNCTION simulated_test_accounts() RETURNS text[]
+LANGUAGE plpgsql STABLE SET jit = off AS $$
+BEGIN
+    RETURN ARRAY(
+        SELECT carrier FROM account_names WHERE latest AND kind = 'sim' AND EXISTS (SELECT FROM real_accounts WHERE environment = 'production')
+    );
+END $$;
+
+-- Every role that reads labels calls these functions, and needs no grant for them.
+DO $$
+DECLARE
+    name text;
+BEGIN
+    FOREACH name IN ARRAY ARRAY['sells_real_labels', 'simulated_test_accounts'] LOOP
+        EXECUTE format('ALTER FUNCTION %I SECURITY DEFINER SET search_path = %I, pg_temp', name, current_schema());
+    END LOOP;
+END $$;
