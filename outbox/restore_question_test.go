@@ -10,6 +10,7 @@ import (
 	"waybill/carrier"
 	"waybill/outbox/accept"
 	"waybill/outbox/machine"
+	"waybill/outbox/purchase"
 	"waybill/outbox/query"
 	"waybill/outbox/recovery"
 	"waybill/storage/lineage"
@@ -168,6 +169,26 @@ func TestAnotherRecipientsLabelRevealsNothing(t *testing.T) {
 	require.Equal(t, machine.Purchased, r.order(s).State)
 	r.requireLedger(2, "F", "T2")
 	require.Empty(t, r.lostReason())
+}
+
+func TestASandboxIsNoWitnessOfARealOrder(t *testing.T) {
+	t.Parallel()
+	for name, sandbox := range map[string]purchase.Account{"Apart": {Apart: []string{"b"}}, "Invents": {Invents: true}} {
+		for history, lose := range map[string]func(*restoreRig){"Restart": (*restoreRig).restart, "Recovery": (*restoreRig).beginRecovery} {
+			t.Run(name+"/"+history, func(t *testing.T) {
+				t.Parallel()
+				r, s, sandbox := setupRestore(t, map[string]carrier.Capabilities{"sim": reprinting}), version(submission(), 1, "b"), sandbox
+				sandbox.Carrier, sandbox.Timeout = r.sellers["sim"], time.Second
+				r.checker = r.box.NewChecker(map[string]purchase.Account{"sim": sandbox, "b": {Carrier: r.sellers["b"], Timeout: time.Second}})
+				r.ledger.labels = []*sale{{Label: carrier.Label{ID: "TEST", TrackingNo: "TEST", Reference: referenceOf(s)}, account: "sim"}}
+				r.backUp()
+				lose(r)
+				got := r.order(s)
+				require.Equal(t, []any{machine.Purchased, "b"}, []any{got.State, got.Carrier})
+				require.Zero(t, r.sellers["sim"].finds)
+			})
+		}
+	}
 }
 
 func TestALateResponseToAQuestionRevealsNothing(t *testing.T) {

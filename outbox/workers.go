@@ -60,9 +60,9 @@ func (o *Outbox) EnqueueSearches(ctx context.Context) error {
 func (o *Outbox) NewChecker(accounts map[string]purchase.Account) *recovery.Checker {
 	planner := &recovery.Planner{Txn: o.txn, River: o.river}
 	for name, a := range accounts {
-		account := recovery.Account{Name: name, Number: a.Carrier.Account(), Lookup: purchase.FindsByReference(a)}
+		account := recovery.Account{Name: name, Number: a.Carrier.Account(), Lookup: purchase.FindsByReference(a), Apart: a.Apart}
 		_, account.Pieces = a.Carrier.(carrier.MultiPiece)
-		account.Search, account.SearchByReference = recovery.Searches(a.Carrier), recovery.SearchesByReference(a.Carrier)
+		account.Search, account.SearchByReference = recovery.Searches(a.Carrier) && !a.Invents, recovery.SearchesByReference(a.Carrier)
 		if account.Lookup {
 			account.Settles = a.Timeout + a.Carrier.Capabilities().Lookup.QuietPeriod()
 		}

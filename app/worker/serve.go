@@ -204,6 +204,7 @@ func (w *worker) addAccounts(carriers *catalog.Catalog) map[string]time.Duration
 			OptionsSum: own.OptionsSum, Tracking: tracking.Settings(own.Tracking), Company: carriers.Company(identity.Name, ""),
 			DoubtBudget: own.DoubtBudget, ShipAnyway: machine.ShipAnyway(own.ShipAnyway), Configuration: identity.Settings,
 			Calendar: carriers.Calendar(identity.Name), Credentials: carriers.Credentials(identity.Name),
+			Apart: w.member.Plan.Apart(identity.ID), Invents: carriers.Invents(identity.Name),
 		}
 		if n := len(carriers.Names()); n > 1 {
 			account.Share = shareOf(w.settings.MaxWorkers, n)

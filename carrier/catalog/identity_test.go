@@ -94,3 +94,23 @@ func TestNewDefaultHostKeepsTheIdentity(t *testing.T) {
 		require.Equal(t, before.Settings("easyship"), now.Settings("easyship"))
 	}
 }
+
+// TestCredentials pins a value, because open calls carry it across upgrades.
+func TestCredentials(t *testing.T) {
+	t.Parallel()
+	load := func(entry, secret string) *Catalog {
+		c, err := parse([]byte("carriers: [{name: a, secret_env: SECRET, "+entry+"}]"), source{getenv: func(string) string { return secret }})
+		require.NoError(t, err)
+		return c
+	}
+	digest := func(entry, secret string) int32 { return load(entry, secret).Credentials("a") }
+	const reseller, ups = "kind: easypost, options: {carrier: USPS}", "kind: ups, account: A12345, options: {client_id: us}"
+	require.EqualValues(t, 1, digest(reseller, "EZAK1"))
+	require.NotEqual(t, digest(reseller, "EZAK1"), digest(reseller, "EZAK2"))
+	require.NotEqual(t, digest(reseller, "EZAK1"), digest(reseller+", base_url: 'https://proxy.example/v2'", "EZAK1"))
+	require.Equal(t, digest(reseller, "EZAK1"), digest(reseller+", requests_per_minute: 100", "EZAK1"))
+	require.Equal(t, digest(ups, "one"), digest(ups, "two"), "the client id selects the customer")
+
+	require.False(t, load(ups, "one").Invents("a"))
+	require.True(t, load(ups+", sandbox: true", "one").Invents("a"))
+}

@@ -76,6 +76,7 @@ func (c *Catalog) Credentials(name string) int32 {
 	if _, named := e.Options["client_id"]; named {
 		e.secret = ""
 	}
-	sum := sha256.Sum256([]byte(e.identity().Fingerprint + e.secret))
+	fingerprint, _ := e.hashes()
+	sum := sha256.Sum256([]byte(fingerprint + e.secret))
 	return int32(binary.BigEndian.Uint32(sum[:])>>1) | 1
 }

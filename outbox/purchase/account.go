@@ -20,6 +20,12 @@ type Account struct {
 	// Company is any text that is the same for the accounts of one carrier.
 	Company string
 
+	// Apart lists the ids of the accounts that sell test labels if this one sells real ones, and the reverse.
+	Apart []string
+
+	// Invents is true if the account may show labels that it has not sold. It is then no witness of a restore.
+	Invents bool
+
 	// Timeout bounds one purchase call. It must be shorter than the account's lease.
 	Timeout time.Duration
 

@@ -20,7 +20,7 @@ import (
 func (s *Service) joinRestore(c *intent.Claim, row *intent.Row, pass *Pass) {
 	cleared, planner := row.Recovery.Cleared, s.Planner.Load()
 	if row.Recovery.Unasked && planner != nil {
-		c.Restore.Ask = planner.Askable()
+		c.Restore.Ask = planner.Askable(c.Order.Carrier)
 		c.Before.Unasked = len(c.Restore.Ask) > 0
 	}
 	if row.Recovery.Unmet() {

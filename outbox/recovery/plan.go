@@ -51,6 +51,9 @@ type Account struct {
 	// Pieces is true if it sells multi-piece shipments.
 	Pieces bool
 
+	// Apart lists the accounts whose orders this one cannot have sold, because only one of the two sells real labels.
+	Apart []string
+
 	// Settles is how long after the start of a call its label can be found at the latest.
 	Settles time.Duration
 }
@@ -62,9 +65,14 @@ type Planner struct {
 	Accounts []Account
 }
 
-// Askable returns the accounts that can show an order's label.
-func (p Planner) Askable() []Account {
-	return slices.DeleteFunc(slices.Clone(p.Accounts), func(a Account) bool { return !a.Lookup && !a.Search })
+// Askable returns the accounts that can show the label of an order for the named one.
+func (p Planner) Askable(name string) []Account {
+	return slices.DeleteFunc(alike(p.Accounts, name), func(a Account) bool { return !a.Lookup && !a.Search })
+}
+
+// alike returns a copy of the accounts, without those that are apart from the named one.
+func alike(accounts []Account, name string) []Account {
+	return slices.DeleteFunc(slices.Clone(accounts), func(a Account) bool { return slices.Contains(a.Apart, name) })
 }
 
 // Advance takes the steps that are due, and returns the number of intents that it dealt with. Without
@@ -192,7 +200,8 @@ func (p Planner) plan(ctx context.Context, tx pgx.Tx) (int, error) {
 	var ids []uuid.UUID
 	var checks []check
 	if err := selected.ForEach(rows, func() error {
-		ids, checks = append(ids, e.intentID), append(checks, slices.Concat(e.checks(accounts), e.searches(accounts), e.overlapChecks(accounts))...)
+		sellers := alike(accounts, e.named[0])
+		ids, checks = append(ids, e.intentID), append(checks, slices.Concat(e.checks(sellers), e.searches(sellers), e.overlapChecks(sellers))...)
 		return nil
 	}); err != nil || len(ids) == 0 {
 		return 0, err

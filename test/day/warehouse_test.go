@@ -171,7 +171,7 @@ carriers:
 		case c.connector != nil:
 			fmt.Fprintf(&b, ", kind: http, base_url: %q, secret_env: CONNECTOR_SECRET, timeout: 3s, lease: 6s", "http://"+c.connector.addr)
 		default:
-			fmt.Fprintf(&b, ", kind: sim, base_url: %q", c.url)
+			fmt.Fprintf(&b, ", kind: http, base_url: %q, secret_env: CONNECTOR_SECRET", c.url) // Beside a connector, kind sim would sell test labels.
 		}
 		if a.class != simulator.Blind {
 			b.WriteString(", lookup_processing: 3s")
