@@ -9,7 +9,7 @@ GRANT SELECT ON database_lineage, lineage_witnesses, clean_start TO reconcile;
 GRANT UPDATE ON label_intents, idempotency_keys TO reconcile;
 GRANT INSERT, UPDATE ON labels TO reconcile;
 GRANT INSERT ON carrier_calls TO reconcile;
-GRANT SELECT ON recoveries, recovery_intents, recovery_checks, recovery_declarations, intent_first_sent, first_sent_conflicts TO reconcile;
+GRANT SELECT ON recoveries, recovery_intents, recovery_checks, recovery_declarations, intent_first_sent, first_sent_conflicts, installation, unconfirmed_restart TO reconcile;
 GRANT SELECT, INSERT, UPDATE ON river_job, purchase_stats TO reconcile;
 GRANT USAGE ON SEQUENCE river_job_id_seq TO reconcile;
 GRANT SELECT (endpoint_id, caller_id, types, disabled_at) ON webhook_endpoints TO reconcile;

@@ -15,3 +15,16 @@ ALTER TABLE recoveries ADD COLUMN witnessed boolean NOT NULL DEFAULT false;
 
 -- A digest of the address and the secret with which the latest call was sent.
 ALTER TABLE label_intents ADD COLUMN called_credentials integer;
+
+-- Every role that finishes orders reads the new tables, including one that was set up from deploy/reconcile-grants.sql.
+DO $$
+DECLARE
+    name text;
+BEGIN
+    FOR name IN
+        SELECT CASE a.grantee WHEN 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END FROM pg_class AS c, aclexplode(c.relacl) AS a
+        WHERE c.oid = 'recoveries'::regclass AND a.grantee <> c.relowner AND a.privilege_type = 'SELECT'
+    LOOP
+        EXECUTE 'GRANT SELECT ON installation, unconfirmed_restart TO ' || name;
+    END LOOP;
+END $$;

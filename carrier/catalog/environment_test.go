@@ -20,7 +20,7 @@ func TestTheSimulatorSellsTestLabelsOnlyBesideProduction(t *testing.T) {
 	for other, want := range map[string]bool{
 		"kind: easypost, secret_env: EZAK1":                                              true,
 		"kind: http, account: A, secret_env: KEY, base_url: 'https://connector.example'": true,
-		"kind: http, account: A, base_url: 'http://127.0.0.1:1'":                         false,
+		"kind: http, account: A, base_url: 'http://127.0.0.1:1'":                         true,
 		"kind: easypost, secret_env: EZTK1":                                              false,
 		"kind: easypost, secret_env: KEY, base_url: 'http://127.0.0.1:1/v2'":             false,
 		"kind: sim, name: second, base_url: 'http://carriersim:8090'":                    false,

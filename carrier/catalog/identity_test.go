@@ -105,7 +105,7 @@ func TestCredentials(t *testing.T) {
 	}
 	digest := func(entry, secret string) int32 { return load(entry, secret).Credentials("a") }
 	const reseller, ups = "kind: easypost, options: {carrier: USPS}", "kind: ups, account: A12345, options: {client_id: us}"
-	require.EqualValues(t, 1, digest(reseller, "EZAK1"))
+	require.EqualValues(t, 1779166625, digest(reseller, "EZAK1"))
 	require.NotEqual(t, digest(reseller, "EZAK1"), digest(reseller, "EZAK2"))
 	require.NotEqual(t, digest(reseller, "EZAK1"), digest(reseller+", base_url: 'https://proxy.example/v2'", "EZAK1"))
 	require.Equal(t, digest(reseller, "EZAK1"), digest(reseller+", requests_per_minute: 100", "EZAK1"))

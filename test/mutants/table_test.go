@@ -679,8 +679,8 @@ var table = []mutant{
 		"a process that dies between the two would leave both labels live",
 	},
 	{
-		"a void has the key of a purchase", "outbox/void/store.go",
-		one(`"carrier::void:" + caller + ":" + key`, `"carrier:" + caller + ":" + key + ":void"`),
+		"a void has the key of a purchase", "outbox/query/reference.go",
+		one(`"carrier::void:" + n.qualify(caller) + ":" + key`, `"carrier:" + n.qualify(caller) + ":" + key + ":void"`),
 		"./outbox", "TestVoid/HasAKeyOfItsOwn",
 		"callers choose their keys, and may have ordered under this one",
 	},

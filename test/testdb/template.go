@@ -87,7 +87,7 @@ func makeTemplate(ctx context.Context, conn *pgx.Conn, server, name string) erro
 const Installation = "T0T0T0"
 
 // nameInstallation also makes the name old enough for a test to recover from a backup of any age.
-const nameInstallation = `UPDATE installation SET name = '` + Installation + `', named_at = '-infinity'`
+const nameInstallation = `UPDATE installation SET name = '` + Installation + `', named_at = '-infinity', adopted = false`
 
 func setInstallation(ctx context.Context, databaseURL string) error {
 	conn, err := pgx.Connect(ctx, databaseURL)

@@ -198,7 +198,7 @@ func TestEveryColumnIsArchivedOrLeftOut(t *testing.T) {
 	}{
 		"label_intents": {archive.Order{}, `
 			cancelled_by choices erased_at other_payer trace_parent
-			call_token called_options called_with_key defaults_only deferrals empty_lookups failed_lookups key_generation
+			call_token called_credentials called_options called_with_key defaults_only deferrals empty_lookups failed_lookups key_generation
 			last_lookup_at not_before open_calls recovery_id refusals remote_id request_format settled_by streak_count streak_response
 			unbegun unreadable written_off`},
 		"labels": {archive.Label{}, `
