@@ -57,3 +57,9 @@ type Sandboxer interface {
 	// Sandbox reports whether the account is in the carrier's test environment.
 	Sandbox() bool
 }
+
+// SecretHolder is a carrier whose secret alone says which customer it is. That is not so if the account has a client id.
+type SecretHolder interface {
+	// SecretInUse returns the secret that requests are sent with. It changes if a file with a new secret is read.
+	SecretInUse() string
+}

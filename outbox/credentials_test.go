@@ -15,7 +15,7 @@ import (
 // useSecret restarts the worker with a secret that reaches the customer whose labels are in the ledger.
 func (r *restoreRig) useSecret(digest int32, customer *ledger) {
 	r.sellers["sim"].ledger = customer
-	r.use(map[string]purchase.Account{"sim": {Carrier: r.sellers["sim"], Timeout: time.Second, Credentials: digest}})
+	r.use(map[string]purchase.Account{"sim": {Carrier: r.sellers["sim"], Timeout: time.Second, Credentials: func() int32 { return digest }}})
 }
 
 func (r *restoreRig) requireReviewForTheSecret(got query.Intent) {
@@ -52,6 +52,21 @@ func TestAnotherCustomersSecretProvesNothing(t *testing.T) {
 			require.Len(t, r.ledger.labels, 2)
 		})
 	}
+}
+
+func TestASecretThatIsReplacedDuringTheLastLookupProvesNothing(t *testing.T) {
+	t.Parallel()
+	r, other, digest := setupRestore(t, nil), &ledger{}, int32(1)
+	account := r.sellers["sim"]
+	r.use(map[string]purchase.Account{"sim": {Carrier: account, Timeout: time.Second, Credentials: func() int32 { return digest }}})
+	account.loses = 1
+	id := r.submit(submission())
+	r.round()
+	r.exec(`UPDATE label_intents SET empty_lookups = 5, last_lookup_at = now()`)
+	account.beforeFind = func() { account.ledger, digest = other, 3 }
+	r.drain()
+	r.requireReviewForTheSecret(r.intent(id))
+	require.Empty(t, other.labels)
 }
 
 func TestARotatedSecretNeedsNoPerson(t *testing.T) {

@@ -1,10 +1,17 @@
 package catalog
 
 import (
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"waybill/carrier"
+	"waybill/test/testfile"
 )
 
 const oneAccount = `carriers: [{name: a, kind: sim, base_url: "http://127.0.0.1:1", account: X, currency: USD, class: keyed, secret_env: ONE}]`
@@ -103,7 +110,7 @@ func TestCredentials(t *testing.T) {
 		require.NoError(t, err)
 		return c
 	}
-	digest := func(entry, secret string) int32 { return load(entry, secret).Credentials("a") }
+	digest := func(entry, secret string) int32 { return load(entry, secret).Credentials("a")() }
 	const reseller, ups = "kind: easypost, options: {carrier: USPS}", "kind: ups, account: A12345, options: {client_id: us}"
 	require.EqualValues(t, 1779166625, digest(reseller, "EZAK1"))
 	require.NotEqual(t, digest(reseller, "EZAK1"), digest(reseller, "EZAK2"))
@@ -113,4 +120,28 @@ func TestCredentials(t *testing.T) {
 
 	require.False(t, load(ups, "one").Invents("a"))
 	require.True(t, load(ups+", sandbox: true", "one").Invents("a"))
+}
+
+func TestCredentialsFollowARereadSecret(t *testing.T) {
+	t.Parallel()
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusUnauthorized) }))
+	t.Cleanup(server.Close)
+	for _, entry := range []string{
+		"kind: easypost, options: {carrier: USPS}", "kind: shipengine, account: A, options: {carrier_id: se-1}",
+		"kind: easyship, account: A, options: {services: {ground: c3e97b11-2842-44f1-84d1-afaa6b3f0a7c}}",
+		"kind: sim, class: lookup, lookup_processing: 1s", "kind: http, account: A, class: lookup, lookup_processing: 1s",
+	} {
+		file := testfile.Temp(t, "secret", "the-first-secret")
+		c, err := parse(fmt.Appendf(nil, "carriers: [{name: a, base_url: %q, secret_file: %q, %s}]", server.URL+"/2023-01", file, entry), source{getenv: os.Getenv})
+		require.NoError(t, err, entry)
+		digest := c.Credentials("a")
+		before := digest()
+		require.NoError(t, os.WriteFile(file, []byte("the-second-secret"), 0o600))
+		require.Equal(t, before, digest(), "the first secret is in use until it is refused")
+
+		account, _ := c.Carrier("a")
+		_, err = account.Find(t.Context(), carrier.Query{Reference: "REF1"})
+		require.Error(t, err)
+		require.NotEqual(t, before, digest(), entry)
+	}
 }

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"waybill/carrier"
 	"waybill/internal/settingsfile"
 )
 
@@ -67,16 +68,18 @@ func (s source) read(setting, file string) (string, error) {
 	return secret, nil
 }
 
-// Credentials returns a digest of what selects the named account's customer at the carrier: the address and the secret. It is
-// stored with each call, so it must stay the same in every release. It is too short to reveal a secret, and is never 0.
-//
-// A secret that belongs to a client_id is left out, because the id already selects the customer.
-func (c *Catalog) Credentials(name string) int32 {
-	e := c.carriers[name].entry
-	if _, named := e.Options["client_id"]; named {
-		e.secret = ""
+// Credentials returns a function that digests what selects the named account's customer at the carrier: the address and the
+// secret in use. The digest is stored with each call, so it must stay the same in every release. It is too short to reveal a
+// secret, and is never 0.
+func (c *Catalog) Credentials(name string) func() int32 {
+	account := c.carriers[name]
+	fingerprint, _ := account.entry.hashes()
+	return func() int32 {
+		var secret string
+		if holder, ok := account.carrier.(carrier.SecretHolder); ok {
+			secret = holder.SecretInUse()
+		}
+		sum := sha256.Sum256([]byte(fingerprint + secret))
+		return int32(binary.BigEndian.Uint32(sum[:])>>1) | 1
 	}
-	fingerprint, _ := e.hashes()
-	sum := sha256.Sum256([]byte(fingerprint + e.secret))
-	return int32(binary.BigEndian.Uint32(sum[:])>>1) | 1
 }

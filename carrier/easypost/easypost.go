@@ -115,5 +115,8 @@ func (a *Adapter) Capabilities() carrier.Capabilities { return a.cfg.Capabilitie
 // Sandbox implements [carrier.Sandboxer].
 func (a *Adapter) Sandbox() bool { return a.client.Sandbox("easypost", a.cfg.Sandbox) }
 
+// SecretInUse implements [carrier.SecretHolder].
+func (a *Adapter) SecretInUse() string { return a.client.Secret() }
+
 // Close drops idle connections. Calls in flight are not disturbed.
 func (a *Adapter) Close() { a.client.Close() }

@@ -48,9 +48,9 @@ type Account struct {
 	// repeated nor looked up, but needs manual review.
 	OptionsSum int32
 
-	// Credentials is a digest of the carrier's address and the secret, or 0. A call that was sent with other credentials is
-	// repeated or written off only after the account has shown a label that it sold under those.
-	Credentials int32
+	// Credentials returns a digest of the carrier's address and the secret in use. It may be nil. A call that was sent with other
+	// credentials is repeated or written off only after the account has shown a label that it sold under those.
+	Credentials func() int32
 
 	// Configuration is any text that changes when the account's settings do. The account then starts with few purchases
 	// at once, as a new one does. A change of its number or OptionsSum always has that effect.
@@ -88,7 +88,7 @@ func (s *Service) describe(a Account) intent.Account {
 	if !s.Searches.Load() {
 		caps.Search = nil
 	}
-	return intent.Account{ID: a.Carrier.Name(), Number: a.Carrier.Account(), Options: a.OptionsSum, Credentials: a.Credentials, Caps: caps}
+	return intent.Account{ID: a.Carrier.Name(), Number: a.Carrier.Account(), Options: a.OptionsSum, Credentials: a.credentials(), Caps: caps}
 }
 
 // Limits returns the account as the dispatcher sees it.

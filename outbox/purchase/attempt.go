@@ -86,6 +86,8 @@ func (a *Attempt) call(ctx context.Context) machine.Conclusion {
 		return a.notBegun(leaseTooShort)
 	case a.keyExpired():
 		return a.notBegun(keyTooOld)
+	case a.secretReplaced(): // The call is on record with the earlier secret.
+		return a.notBegun(newSecret)
 	case a.pastDeadline():
 		return a.notBegun(deadlinePassed)
 	}

@@ -19,6 +19,16 @@ type proof struct {
 
 func proofFor(c *intent.Claim) proof { return proof{c.Account.ID, c.Account.Credentials, c.Sender} }
 
+func (a Account) credentials() int32 {
+	if a.Credentials == nil {
+		return 0
+	}
+	return a.Credentials()
+}
+
+// secretReplaced reports whether the adapter has read another secret since the step was planned.
+func (a *Attempt) secretReplaced() bool { return a.pass.Account.credentials() != a.Account.Credentials }
+
 // joinCredentials notes if the open call may have been sent with another secret or to another address. It may then have reached
 // another customer of the carrier, so that neither a miss nor the carrier key says anything about it.
 func (s *Service) joinCredentials(c *intent.Claim, row *intent.Row) {
@@ -44,7 +54,11 @@ func (s *Service) refuted(c *intent.Claim) bool {
 
 // proveSender reports whether the account shows a label that it has sold to the sender of the open call.
 func (a *Attempt) proveSender(ctx context.Context) (shown bool, err error) {
-	defer func() { a.worker.proofs.Store(proofFor(a.Claim), shown) }()
+	defer func() {
+		if err == nil {
+			a.worker.proofs.Store(proofFor(a.Claim), shown)
+		}
+	}()
 	known, err := a.cfg.Intents.KnownLabel(ctx, a.Account.ID, a.Sender, a.Before.LastCallUntil)
 	switch {
 	case err != nil:
@@ -82,5 +96,9 @@ func (a *Attempt) proveBeforeRepeat(ctx context.Context) machine.Conclusion {
 	ctx, cancel := context.WithTimeout(ctx, a.timeout)
 	defer cancel()
 	shown, err := a.proveSender(ctx)
-	return machine.ConcludeProof(a.Before, shown, err)
+	conclusion := machine.ConcludeProof(a.Before, shown, err)
+	if conclusion.Reason == machine.SecretChanged { // A label that the account does not have is an error too.
+		a.worker.proofs.Store(proofFor(a.Claim), false)
+	}
+	return conclusion
 }

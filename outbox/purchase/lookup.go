@@ -26,6 +26,9 @@ func (a *Attempt) lookUp(ctx context.Context) machine.Conclusion {
 	span.Failed(err != nil).End()
 	took := a.cfg.Now().Sub(sent)
 	a.pass.Permit.ObserveError(ctx, err)
+	if err == nil && len(found) == 0 && a.secretReplaced() { // Another customer may have been asked.
+		return machine.ConcludeLookupPostponed()
+	}
 	found = slices.DeleteFunc(slices.Clone(found), a.Before.IsDismissed)
 	conclude := func() machine.Conclusion {
 		return machine.ConcludeLookup(a.Before, a.Order.Shipment, a.Order.Reference, found, err, *a.Account.Caps.Lookup, a.cfg.Policy)

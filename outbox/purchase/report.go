@@ -93,6 +93,7 @@ func (s *Service) doubtResolved(ctx context.Context, logger *zap.Logger, account
 const (
 	leaseTooShort  = "call not begun: the lease does not cover it any more"
 	notRecorded    = "call not begun: the lease had expired, the order was withdrawn, or an earlier label had arrived"
+	newSecret      = "call not begun: the account has a new secret"
 	keyTooOld      = "call not begun: the carrier may have forgotten the key by now"
 	noSlot         = "call not begun: the request limit left no slot within the lease"
 	deadlinePassed = "call not begun: buy_by has passed"

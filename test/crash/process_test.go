@@ -105,7 +105,8 @@ func (w *world) start(faults ...breakage) *process {
 	require.NoError(w.t, err)
 	accounts := map[string]purchase.Account{}
 	for _, name := range []string{"sim", spare} {
-		account := purchase.Account{Carrier: w.witness.lineOf(p, name), Timeout: timeout, RequestsPerMinute: w.requestsPerMinute, Credentials: secret}
+		account := purchase.Account{Carrier: w.witness.lineOf(p, name), Timeout: timeout, RequestsPerMinute: w.requestsPerMinute}
+		account.Credentials = func() int32 { return secret }
 		if w.witness.connector && name != spare {
 			account.Carrier = w.connectorOf(p, name)
 		}

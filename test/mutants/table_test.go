@@ -679,6 +679,36 @@ var table = []mutant{
 		"a process that dies between the two would leave both labels live",
 	},
 	{
+		"a carrier key leaves out the installation's name", "outbox/query/reference.go",
+		one(`machine.CarrierKey(n.qualify(caller), key, generation)`, `machine.CarrierKey(caller, key, generation)`),
+		"./outbox/query", "TestNamesNeverChange",
+		"a carrier would replay another installation's label",
+	},
+	{
+		"an order buys without asking after a restart", "outbox/machine/plan.go",
+		one(`case p.OpenCalls == 0 && p.Unasked:`, `case false:`),
+		"./outbox", "TestACarrierRevealsARestoreThatNobodyHasNoticed",
+		"a restore in place would buy every lost order again",
+	},
+	{
+		"a late response to a question counts", "outbox/recovery/checker.go",
+		one(`WHEN $4 AND expires_at <= clock_timestamp()`, `WHEN $4 AND false`),
+		"./outbox", "TestALateResponseToAQuestionRevealsNothing",
+		"the order's own new label would stop all purchases",
+	},
+	{
+		"a miss counts under another secret", "outbox/purchase/credentials.go",
+		one(`c.Before.Unproved = shown != true`, `c.Before.Unproved = shown != true && false`),
+		"./outbox", "TestAnotherCustomersSecretProvesNothing",
+		"each of two customers would be charged",
+	},
+	{
+		"the lookups span only the quiet period", "outbox/machine/policy.go",
+		one(`p.MinLookups-2`, `p.MinLookups-1`),
+		"./outbox/machine", "TestQuietPeriodOverAJumpOfTheClock",
+		"a forward step of the clock would shorten it",
+	},
+	{
 		"a void has the key of a purchase", "outbox/query/reference.go",
 		one(`"carrier::void:" + n.qualify(caller) + ":" + key`, `"carrier:" + n.qualify(caller) + ":" + key + ":void"`),
 		"./outbox", "TestVoid/HasAKeyOfItsOwn",

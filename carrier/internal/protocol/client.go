@@ -99,3 +99,6 @@ func (a *Client) setKey(req *http.Request, key string) {
 		req.Header.Set("Idempotency-Key", carrierhttp.HeaderKey(key))
 	}
 }
+
+// SecretInUse implements [carrier.SecretHolder].
+func (a *Client) SecretInUse() string { return a.client.Secret() }
