@@ -69,6 +69,29 @@ func TestASecretThatIsReplacedDuringTheLastLookupProvesNothing(t *testing.T) {
 	require.Empty(t, other.labels)
 }
 
+// EasyPost reports another customer's shipment as an error. An outage must not look the same.
+func TestLookupsThatFailUnderANewSecret(t *testing.T) {
+	t.Parallel()
+	for customer, want := range map[string]machine.Settler{"Same": machine.SettledByLookup, "Other": machine.SettledByPerson} {
+		t.Run(customer, func(t *testing.T) {
+			t.Parallel()
+			r, s := setupRestore(t, nil), submission()
+			r.useSecret(1, r.ledger)
+			r.order(submission())
+			r.sellers["sim"].loses = 1
+			id := r.submit(s)
+			r.round()
+			r.useSecret(3, map[string]*ledger{"Same": r.ledger, "Other": {}}[customer])
+			r.sellers["sim"].unknown = referenceOf(s)
+			for range 10 {
+				r.round()
+			}
+			require.Equal(t, want, r.intent(id).SettledBy)
+			require.Len(t, r.ledger.labels, 2)
+		})
+	}
+}
+
 func TestARotatedSecretNeedsNoPerson(t *testing.T) {
 	t.Parallel()
 	for name, caps := range resolving {

@@ -2,6 +2,7 @@ package outbox
 
 import (
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -153,6 +154,9 @@ func TestAfterAHarmlessRestartOrdersSell(t *testing.T) {
 				require.Equal(t, machine.Purchased, r.order(submission()).State)
 				require.Equal(t, machine.Purchased, r.intent(waiting).State)
 				require.Equal(t, 4, r.questions(), "two orders ask two accounts once")
+				restart, err := recoveries(r.box).Restart(t.Context())
+				require.NoError(t, err)
+				require.NotNil(t, restart)
 				require.Empty(t, r.lostReason())
 				require.Zero(t, r.count(`SELECT count(*) FROM recovery_checks`))
 			})
@@ -271,7 +275,9 @@ func TestANewDatabaseAdoptsTheLostInstallationsName(t *testing.T) {
 			require.ErrorIs(t, begin("T1"), recovery.ErrNotAReference)
 			require.ErrorIs(t, begin("WBY8"+query.Installation("7K2M9Q").Reference(early.Parcel)[4:]), recovery.ErrNotAReference)
 
-			require.NoError(t, begin(reference))
+			require.NoError(t, begin(query.Installation("B0B0B0").Reference(early.Parcel)), "another installation's reference")
+			require.NoError(t, begin(strings.ToLower(reference)), "its correction")
+			require.ErrorIs(t, begin(reference), recovery.ErrOpen)
 			require.Nil(t, r.status().CreatedAt)
 			require.Equal(t, machine.Purchased, r.order(early).State)
 			require.Equal(t, machine.Purchased, r.order(late).State)

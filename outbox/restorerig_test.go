@@ -71,6 +71,9 @@ type seller struct {
 	loses  int
 	hidden bool
 
+	// unknown is a reference whose lookups fail.
+	unknown string
+
 	// beforeFind runs once, when the next lookup has been sent.
 	beforeFind func()
 }
@@ -113,7 +116,9 @@ func (s *seller) Find(_ context.Context, q carrier.Query) (found []carrier.Label
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.finds++
+	if s.finds++; q.Reference == s.unknown {
+		return nil, errors.New("no such shipment")
+	}
 	for _, sold := range s.labels {
 		if s.findErr == nil && sold.account == s.name && sold.Reference == q.Reference {
 			found = append(found, sold.Label)

@@ -90,7 +90,7 @@ func TestNewKeyPageSaysHowToUseTheKey(t *testing.T) {
 		"support": {true, false}, "operator": {true, true}, "labels:write": {false, true}, "finance:write": {false, true},
 	} {
 		text := v.post("/keys/new", "caller", "desk", "scope", scope).requireStatus(t, http.StatusOK).text()
-		require.Contains(t, text, "has the scopes "+scope+".")
+		require.Contains(t, text, "Its scopes: "+scope+".")
 		require.Equal(t, want.console, strings.Contains(text, signIn), text)
 		require.Equal(t, want.api, strings.Contains(text, header), text)
 	}

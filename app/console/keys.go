@@ -87,7 +87,7 @@ func (c *Console) createKey(r *request) (secret, error) {
 	}
 	return secret{
 		Title: "API key created", Name: "API key", Value: key.Reveal(), Next: root + "/keys",
-		Use: "It belongs to the caller " + name + ", and has the scopes " + scopes.String() + "." + c.keyUses(r, scopes),
+		Use: "It belongs to the caller " + name + ". Its scopes: " + scopes.String() + "." + c.keyUses(r, scopes),
 	}, nil
 }
 

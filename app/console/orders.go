@@ -205,7 +205,7 @@ func (c *Console) document(r *request, l query.Label, no int) (carrier.Document,
 	case err != nil:
 		return carrier.Document{}, err
 	case obstacles.ToPrinting() == shippable.Replaced:
-		return carrier.Document{}, fail(http.StatusGone, "A later version has replaced this label. Ship the later version. This label becomes valid again only if the later label is voided.")
+		return carrier.Document{}, fail(http.StatusGone, "A later version has replaced this label. Ship the later version. This label prints again only if the later label is voided.")
 	case obstacles.ToPrinting() != "":
 		return carrier.Document{}, fail(http.StatusGone, "This label was withdrawn and must not be shipped.")
 	case no == 0:

@@ -244,7 +244,7 @@ func (w *worker) serve(ctx, alive context.Context, admin *service.Admin) (err er
 
 	select {
 	case <-ctx.Done():
-		w.logger.Info("stopping: finishing the calls under way")
+		w.logger.Info("stopping: finishing the calls in flight")
 	case err = <-admin.Failed:
 		err = fmt.Errorf("serving the admin listener: %w", err)
 	}
@@ -255,7 +255,7 @@ func (w *worker) serve(ctx, alive context.Context, admin *service.Admin) (err er
 	return err
 }
 
-// stop ends fetching, lets the calls under way end, and stores their results.
+// stop ends fetching, lets the calls in flight end, and stores their results.
 func (w *worker) stop(alive context.Context) error {
 	ctx, cancel := context.WithTimeout(alive, max(w.longestLease, webhook.Timeout)+stopMargin)
 	defer cancel()

@@ -80,6 +80,8 @@ func concludeFailedLookup(before Progress, err error, lookup carrier.Lookup, pol
 		c.Reason = AccountHeld
 	} else if errors.Is(err, carrier.ErrInconclusive) {
 		c = review(LookupInconclusive)
+	} else if before.Unproved && before.FailedLookups+1 >= policy.MinLookups { // Another customer does not know the prepared shipment.
+		c = review(SecretChanged)
 	} else if before.FailedLookups+1 >= policy.MaxFailedLookups {
 		c = review(LookupFailed)
 		c.Announced = before.FailedLookups >= policy.MaxFailedLookups // The review was interrupted only for this lookup.

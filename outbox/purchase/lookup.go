@@ -1,6 +1,7 @@
 package purchase
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -34,10 +35,9 @@ func (a *Attempt) lookUp(ctx context.Context) machine.Conclusion {
 		return machine.ConcludeLookup(a.Before, a.Order.Shipment, a.Order.Reference, found, err, *a.Account.Caps.Lookup, a.cfg.Policy)
 	}
 	conclusion := conclude()
-	if conclusion.Reason == machine.SecretChanged { // The miss would count, if the account is still the same customer.
-		var shown bool
-		shown, err = a.proveSender(ctx)
-		a.Before.Unproved = !shown
+	if conclusion.Reason == machine.SecretChanged { // That holds only if the account is another customer.
+		shown, failure := a.proveSender(ctx)
+		a.Before.Unproved, err = !shown && failure == nil, cmp.Or(err, failure)
 		conclusion = conclude()
 	}
 	if a.Before.Restored && err == nil {

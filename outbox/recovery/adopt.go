@@ -3,6 +3,7 @@ package recovery
 import (
 	"context"
 	"errors"
+	"strings"
 	"uuid"
 
 	"github.com/jackc/pgx/v5"
@@ -24,34 +25,34 @@ var (
 
 // adoptName gives a database that replaces a lost one that installation's name. A restored backup has the name already. restored
 // is true if the lineage shows that the database has been restored or copied.
-func adoptName(ctx context.Context, tx pgx.Tx, r Restore, restored bool) error {
+func adoptName(ctx context.Context, tx pgx.Tx, r Restore, restored bool) (changed bool, _ error) {
 	var own query.Installation
 	var younger, unused bool
 	if err := tx.QueryRow(ctx, `
 		SELECT name, named_at > $1, NOT adopted AND named_at > pg_postmaster_start_time() AND NOT EXISTS (SELECT FROM labels)
 		FROM installation`, r.LostSince).Scan(&own, &younger, &unused); err != nil {
-		return err
+		return false, err
 	}
-	reference := invoice.OurReference(r.Reference)
+	reference := invoice.OurReference(strings.ToUpper(r.Reference))
 	lost := query.InstallationOf(reference)
 	switch {
 	case r.Reference == "" && younger && unused && !restored:
-		return ErrNeedsReference
+		return false, ErrNeedsReference
 	case r.Reference == "":
-		return nil
+		return false, nil
 	case reference == "", query.Mistyped(reference):
-		return ErrNotAReference
+		return false, ErrNotAReference
 	case lost != own && !younger:
-		return ErrOtherName
+		return false, ErrOtherName
 	}
 	// The lock keeps orders from being accepted or claimed under the old name meanwhile.
 	if _, err := tx.Exec(ctx, `LOCK TABLE idempotency_keys IN EXCLUSIVE MODE`); err != nil {
-		return err
+		return false, err
 	}
 	if _, err := tx.Exec(ctx, `UPDATE installation SET name = $1, adopted = true`, lost); err != nil {
-		return err
+		return false, err
 	}
-	return renameUnsent(ctx, tx, lost)
+	return lost != own, renameUnsent(ctx, tx, lost)
 }
 
 // renameUnsent gives new references to the orders that no worker has tried yet, because they may be repeats of lost ones.

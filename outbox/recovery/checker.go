@@ -14,6 +14,7 @@ import (
 	"waybill/carrier"
 	"waybill/internal/columns"
 	"waybill/internal/fault"
+	"waybill/internal/monitor"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/failover"
 	"waybill/outbox/internal/labeljob"
@@ -38,11 +39,16 @@ type Checker struct {
 	txn   txn.Runner
 	river *river.Client[pgx.Tx]
 	cfg   labeljob.Config
+
+	// unanswered reports the accounts whose questions fail.
+	unanswered *monitor.Log
 }
 
 // NewChecker returns a Checker that enqueues webhook deliveries with client.
 func NewChecker(runner txn.Runner, client *river.Client[pgx.Tx], cfg labeljob.Config) *Checker {
-	return &Checker{txn: runner, river: client, cfg: cfg}
+	return &Checker{txn: runner, river: client, cfg: cfg, unanswered: monitor.NewLog(cfg.Logger,
+		"an account cannot be asked for lost labels, so orders are bought without that check; if a backup was restored, begin a recovery",
+		"the account can be asked for lost labels again")}
 }
 
 // NextRetry backs off exponentially, up to ten minutes.
@@ -120,6 +126,9 @@ func (w *Checker) Work(ctx context.Context, job *river.Job[jobs.CheckLabel]) err
 	found, err := find(calling, c.query)
 	if miss == foundNone { // Searching is authorised and rationed separately from buying, so its errors say nothing about the account.
 		permit.Observe(ctx, err)
+	}
+	if c.question {
+		w.unanswered.ReportTask(c.carrier, err)
 	}
 	switch {
 	case err == nil:

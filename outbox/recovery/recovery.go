@@ -44,8 +44,8 @@ const LostAttempts = 1000
 // The refusals of Begin and End.
 var (
 	ErrNone = errors.New("no recovery is open")
-	ErrOpen = errors.New("a recovery since this very moment is open already, and nothing was changed: " +
-		"if the database was restored once more, say up to which moment this backup goes")
+	ErrOpen = errors.New("a recovery with this --lost-since is already open, so nothing was changed. " +
+		"If the database was restored again, give the time of that backup")
 )
 
 // Restore describes the restore of a backup.
@@ -78,7 +78,7 @@ const reopenDoubts = `
 // Begin opens a recovery and accepts the database's lineage. Workers then assume that every order may already have been bought,
 // unless it is known to be new. A recovery that the backup holds open stays in force until both end.
 //
-// A repeat returns ErrOpen. A different LostSince counts as another restore, and protects all intents again.
+// A repeat returns ErrOpen. A different LostSince or installation counts as another restore, and protects all intents again.
 func (st Store) Begin(ctx context.Context, r Restore) error {
 	if r.Actor == "" || r.Why == "" || r.LostSince.IsZero() {
 		return errors.New("a recovery needs since when things are lost, who says so, and why")
@@ -89,12 +89,13 @@ func (st Store) Begin(ctx context.Context, r Restore) error {
 		return err
 	}
 	err = pgx.BeginFunc(ctx, st.DB, func(tx pgx.Tx) error {
-		if err := adoptName(ctx, tx, r, question != ""); err != nil {
+		renamed, err := adoptName(ctx, tx, r, question != "")
+		if err != nil {
 			return err
 		}
 		if _, err := tx.Exec(ctx, `
 			UPDATE recoveries SET ended_at = 'infinity', ended_by = $2, ended_why = 'restored again: ' || $3::text
-			WHERE ended_at IS NULL AND lost_since <> $1`, r.LostSince, actor, why); err != nil {
+			WHERE ended_at IS NULL AND (lost_since <> $1 OR $4)`, r.LostSince, actor, why, renamed); err != nil {
 			return err
 		}
 		tag, err := tx.Exec(ctx, `

@@ -42,7 +42,7 @@ var (
 		remedy: Remedy{Advice: "Commits were lost. Begin a recovery:", Command: begin},
 	}
 	soldAlready = finding{
-		text:   "a carrier has a label for an order that the database has no record of sending",
+		text:   "the database has no record of a label that a carrier has sold",
 		remedy: Remedy{"The database was restored from a backup, or is a copy. If it replaces the original, begin a recovery:", begin, testCopy},
 	}
 	storeAhead = finding{

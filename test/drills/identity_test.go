@@ -75,7 +75,7 @@ func TestDrillsOfAnUnnoticedRestore(t *testing.T) {
 	pgrig.RestoreInPlace(t, w.cluster, backup)
 	w.DB.Reset()
 	w.Restart(stack.Current)
-	w.AwaitTrue(`(SELECT lost_reason LIKE 'a carrier has a label%' FROM database_lineage)`)
+	w.AwaitTrue(`(SELECT lost_reason LIKE '%a label that a carrier has sold%' FROM database_lineage)`)
 	require.Greater(t, len(w.Query(`SELECT '' FROM labels`)), 3, "the labels that revealed the loss are kept")
 	require.Equal(t, http.StatusAccepted, w.Post(later[0]).Status)
 	w.AwaitWaiting(later[0], "lost_commits")

@@ -28,7 +28,7 @@ type beginRecoveryCommand struct {
 	LostSince time.Time `name:"lost-since" required:"" placeholder:"TIME" help:"Time of the backup, such as 2026-03-01T02:00:00Z. If unsure, give an earlier time."`
 	Why       string    `required:"" placeholder:"TEXT" help:"The reason, such as 'db1 disk failure, restored the 02:00 backup'."`
 
-	Reference   string `placeholder:"REFERENCE" help:"The reference of any earlier label. Needed if there is no backup, so that this new database can find the lost labels."`
+	Reference   string `placeholder:"REFERENCE" help:"The reference of any label of the lost installation. Needed if there is no backup, so that this new database can find the lost labels."`
 	CheckLabels uint16 `name:"check-labels" default:"10000" placeholder:"N" help:"How many of the backup's latest labels to look up, to find voids that were lost (default ${default}, at most 65535)."`
 }
 

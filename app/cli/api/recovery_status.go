@@ -30,6 +30,9 @@ func (c recoveryStatusCommand) Run(p *command.Process) error {
 		}
 		if question == "" {
 			defer remindOfTakeOver(p, p.Stdout, c.ForReading())
+			if err := printRestart(p, store); err != nil {
+				return err
+			}
 		}
 		status, err := store.Status(p.Ctx)
 		switch {
@@ -44,6 +47,16 @@ func (c recoveryStatusCommand) Run(p *command.Process) error {
 		}
 		return printRecovery(p.Stdout, status)
 	})
+}
+
+func printRestart(p *command.Process, store recovery.Store) error {
+	restart, err := store.Restart(p.Ctx)
+	if restart != nil {
+		fmt.Fprintf(p.Stdout, "The database server restarted at %s, and no witness has confirmed its commits. Orders ask the carriers for lost labels,\n"+
+			"but are bought if a carrier does not respond. Only if a backup was restored, run \"waybill recovery begin --lost-since %s\".\n\n",
+			stamp(restart.StartedAt), stamp(restart.LostSince))
+	}
+	return err
 }
 
 func printRecovery(out io.Writer, s recovery.Status) error {
@@ -126,7 +139,7 @@ func printProblems(table command.Table, s recovery.Status) {
 func printYoungDatabase(out io.Writer, s recovery.Status) {
 	if s.CreatedAt != nil {
 		fmt.Fprintf(out, "\nThis database was created at %s, and cannot find labels from before that. If it replaces an older one,\n"+
-			`run "waybill recovery begin" again, with --reference and a --lost-since that is one second earlier.`+"\n", stamp(*s.CreatedAt))
+			`run "waybill recovery begin" again, with --reference.`+"\n", stamp(*s.CreatedAt))
 	}
 }
 

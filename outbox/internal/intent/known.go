@@ -24,6 +24,7 @@ type Sender struct {
 
 // KnownLabel is a label that an account has sold, with what is needed to ask the carrier for it.
 type KnownLabel struct {
+	// Query has no remote id, because a carrier reports an unknown id as an error, and an unknown reference as a miss.
 	Query    carrier.Query
 	Document carrier.DocumentRequest
 
@@ -43,7 +44,6 @@ func (s *Store) KnownLabel(ctx context.Context, account string, sender Sender, c
 	var request []byte
 	selected := columns.List{
 		columns.Read("l.reference", &k.Query.Reference),
-		columns.Read("coalesce(i.remote_id, '')", &k.Query.RemoteID),
 		columns.Read("i.created_at", &k.Query.Since),
 		columns.Read("l.carrier_key", &k.Query.CarrierKey),
 		columns.Read("i.request", &request),
