@@ -63,7 +63,7 @@ func TestGracefulStopOfAWorker(t *testing.T) {
 		<-hold.reached
 	}
 	first.interrupt()
-	first.awaitLine(`"msg":"stopping: finishing the calls under way"`)
+	first.awaitLine(`"msg":"stopping: finishing the calls in flight"`)
 	hold.open()
 	first.awaitEnd()
 	labels := s.count(`SELECT count(*) FROM labels WHERE learned_by = 'call'`)
