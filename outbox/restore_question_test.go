@@ -137,6 +137,20 @@ func TestAMatchThatCannotBePrintedNeedsReview(t *testing.T) {
 	require.NotEmpty(t, r.lostReason())
 }
 
+func TestALabelThatTheCarrierNoLongerPrintsIsAMatch(t *testing.T) {
+	t.Parallel()
+	r, s := setupRestore(t, map[string]carrier.Capabilities{"sim": askable["LookupByKey"]}), submission()
+	r.search()
+	r.backUp()
+	r.order(s)
+	r.putBack()
+	r.restart()
+	r.sellers["sim"].findErr = carrier.ErrInconclusive
+	require.Equal(t, machine.SettledByPerson, r.order(s).SettledBy)
+	require.Len(t, r.ledger.labels, 1)
+	require.NotEmpty(t, r.lostReason())
+}
+
 func TestAfterAHarmlessRestartOrdersSell(t *testing.T) {
 	t.Parallel()
 	for name, caps := range askable {

@@ -33,6 +33,9 @@ func (c *openCheck) search(account carrier.Carrier) func(context.Context, carrie
 			return nil, err
 		}
 		if c.awaited {
+			if err != nil && len(found) == 0 { // The carrier has a label that it no longer shows, as USPS does after its mailing date.
+				found = []carrier.Label{{Reference: q.Reference}}
+			}
 			return found, nil
 		}
 		// Tracking data may not show a void yet, so a stored label counts as live only if the carrier has printed it again.
