@@ -162,7 +162,7 @@ func TestWhatDoesNotProveAPurchaseSettlesNothing(t *testing.T) {
 			b.exec(`UPDATE label_intents SET calls = 2, attempts = 2, last_call_until = '2015-03-25T00:00:00Z'`)
 		}},
 		"HeldByAWorker": {"SIM-1", "8.40", []row{one}, func(b *bundle) {
-			b.exec(`SET LOCAL waybill.worker_schema = 98;
+			b.exec(`SET LOCAL waybill.worker_schema = 104;
 				UPDATE idempotency_keys SET lease_token = gen_random_uuid(), locked_until = now() + interval '1 hour'`)
 		}},
 		"AnothersByItsID": {"SIM-1", "8.40", []row{one}, func(b *bundle) {
