@@ -114,6 +114,10 @@ func openWarehouse(t *testing.T, seed uint64, dir string) *warehouse {
 	}
 	_, err := w.build.Run(ctx, "api", "migrate")
 	require.NoError(t, err)
+	// A production account voids a label only after five days, so tracking takes each label to be that much older.
+	testdb.Exec(t, testdb.Pool(t, databaseURL), `
+		CREATE FUNCTION backdate() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN NEW.ships_at := NEW.ships_at - interval '120 hours'; RETURN NEW; END $$;
+		CREATE TRIGGER backdate BEFORE INSERT ON label_tracking FOR EACH ROW EXECUTE FUNCTION backdate()`)
 	connectors, err := w.supportsConnectors(ctx)
 	require.NoError(t, err)
 	w.goods = supportsGoods(t)
@@ -171,7 +175,7 @@ carriers:
 		case c.connector != nil:
 			fmt.Fprintf(&b, ", kind: http, base_url: %q, secret_env: CONNECTOR_SECRET, timeout: 3s, lease: 6s", "http://"+c.connector.addr)
 		default:
-			fmt.Fprintf(&b, ", kind: http, base_url: %q, secret_env: CONNECTOR_SECRET", c.url) // Beside a connector, kind sim would sell test labels.
+			fmt.Fprintf(&b, ", kind: http, base_url: %q, secret_env: CONNECTOR_SECRET, timeout: 3s, lease: 6s", c.url) // Kind sim would sell test labels.
 		}
 		if a.class != simulator.Blind {
 			b.WriteString(", lookup_processing: 3s")
@@ -186,7 +190,7 @@ carriers:
 			fmt.Fprintf(&b, ", daily_spend_limit_cents: %d", limit)
 		}
 		if a.unusedAfter > 0 && w.handover {
-			fmt.Fprintf(&b, ", tracking: {daily_requests: 10000, first_check_after: 5s, unused_after: %ds, auto_void_after: %ds", a.unusedAfter, 2*a.unusedAfter)
+			fmt.Fprintf(&b, ", tracking: {daily_requests: 10000, first_check_after: 5s, unused_after: 120h%ds, auto_void_after: 120h%ds", a.unusedAfter, 2*a.unusedAfter)
 			if w.delivery {
 				b.WriteString(", delivery: true")
 			}
