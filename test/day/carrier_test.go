@@ -94,6 +94,8 @@ func (c *carrier) read() error {
 	var ledgerErr, requestsErr error
 	c.Ledger, ledgerErr = readLines[record.Entry](c.file("ledger"))
 	c.Requests, requestsErr = readLines[record.Request](c.file("requests"))
+	// A connector serves its declaration itself, so that is no request to the carrier.
+	c.Requests = slices.DeleteFunc(c.Requests, func(q record.Request) bool { return q.Route == "GET /declaration" })
 	slices.SortStableFunc(c.Requests, func(a, b record.Request) int { return a.At.Compare(b.At) })
 	for i, q := range c.Requests { // The promises know only the reference protocol's routes.
 		if q.Route == "POST /fedex/ship/v1/shipments" && q.Status == http.StatusOK {
