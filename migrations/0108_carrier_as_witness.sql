@@ -27,4 +27,12 @@ BEGIN
     LOOP
         EXECUTE 'GRANT SELECT ON installation, unconfirmed_restart TO ' || name;
     END LOOP;
+    -- A worker's role records restarts, and begins a recovery for a label that a carrier has shown.
+    FOR name IN
+        SELECT CASE a.grantee WHEN 0 THEN 'PUBLIC' ELSE a.grantee::regrole::text END FROM pg_class AS c, aclexplode(c.relacl) AS a
+        WHERE c.oid = 'database_lineage'::regclass AND a.grantee <> c.relowner AND a.privilege_type = 'INSERT'
+    LOOP
+        EXECUTE 'GRANT SELECT, INSERT, UPDATE ON unconfirmed_restart TO ' || name;
+        EXECUTE 'GRANT INSERT ON recoveries TO ' || name;
+    END LOOP;
 END $$;
