@@ -7,14 +7,8 @@ CREATE TABLE unconfirmed_restart (
     ask_until  timestamptz NOT NULL DEFAULT 'infinity'
 );
 
--- A check without a recovery is such a question.
-ALTER TABLE recovery_checks ALTER COLUMN recovery_id DROP NOT NULL;
-
 -- True if a carrier's label, and not an operator, has begun the recovery.
 ALTER TABLE recoveries ADD COLUMN witnessed boolean NOT NULL DEFAULT false;
-
--- A digest of the address and the secret with which the latest call was sent.
-ALTER TABLE label_intents ADD COLUMN called_credentials integer;
 
 -- Every role that finishes orders reads the new tables, including one that was set up from deploy/reconcile-grants.sql.
 DO $$

@@ -1350,7 +1350,7 @@ ALTER TABLE public.recoveries ALTER COLUMN recovery_id ADD GENERATED ALWAYS AS I
 -- outbox/recovery: A recovery's lookups of one version of a parcel at one account.
 CREATE TABLE public.recovery_checks (
     check_id uuid NOT NULL,
-    recovery_id bigint,
+    recovery_id bigint NOT NULL,
     intent_id uuid NOT NULL,
     label_version integer NOT NULL,
     reference text NOT NULL,
@@ -2216,8 +2216,6 @@ CREATE UNIQUE INDEX recoveries_open ON public.recoveries USING btree ((true)) WH
 CREATE INDEX recovery_checks_due ON public.recovery_checks USING btree (due_at) WHERE (result IS NULL);
 
 CREATE INDEX recovery_checks_found ON public.recovery_checks USING btree (reference) WHERE (result = ANY (ARRAY['live'::text, 'voided'::text]));
-
-CREATE INDEX recovery_checks_questions ON public.recovery_checks USING btree (intent_id) WHERE (recovery_id IS NULL);
 
 CREATE UNIQUE INDEX recovery_declarations_once ON public.recovery_declarations USING btree (recovery_id, COALESCE(caller_id, ''::text));
 

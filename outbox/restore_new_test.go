@@ -253,11 +253,11 @@ func TestUSPSSearchKnowsTheKeyGenerations(t *testing.T) {
 		})
 	adapter, ship := bench.Carrier.(*usps.Adapter), simbench.Shipment("USPS_GROUND_ADVANTAGE")
 	for key, generations := range map[string]struct{ lost, known int }{"a:1": {1, 1}, "a:2": {2, 1}, ":3": {1, 3}, "4": {4, 3}} {
-		p := carrier.Purchase{CarrierKey: machine.CarrierKey("shop", key, generations.lost), Reference: "REF", Shipment: ship}
+		p := carrier.Purchase{CarrierKey: installation.PurchaseKey("shop", key, generations.lost), Reference: "REF", Shipment: ship}
 		p.RemoteID = adapter.Prepare(t.Context(), p).RemoteID
 		sold := adapter.Buy(t.Context(), p).Label
 		found, err := adapter.Search(t.Context(), carrier.Query{
-			Reference: "REF", CarrierKey: machine.CarrierKey("shop", key, generations.known), Since: time.Now(), Shipment: ship,
+			Reference: "REF", CarrierKey: installation.PurchaseKey("shop", key, generations.known), Since: time.Now(), Shipment: ship,
 		})
 		require.NoError(t, err)
 		require.Len(t, found, 1, key)

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 	"time"
+	"uuid"
 
 	"github.com/stretchr/testify/require"
 
@@ -178,6 +179,149 @@ func TestAfterAHarmlessRestartOrdersSell(t *testing.T) {
 	}
 }
 
+// limit lets the named account take one request for each call of nextSlot, and none yet.
+func (r *restoreRig) limit(name string) {
+	accounts := map[string]purchase.Account{}
+	for other, s := range r.sellers {
+		accounts[other] = purchase.Account{Carrier: s, Timeout: time.Second}
+	}
+	accounts[name] = purchase.Account{Carrier: r.sellers[name], Timeout: time.Second, RequestsPerMinute: slowRate}
+	r.use(accounts)
+	r.checker = r.box.NewChecker(accounts)
+	r.exec(`INSERT INTO carrier_request_slots VALUES ($1, now())`, name)
+}
+
+// loseWaiting returns an order that was waiting at the backup, has been bought since, and is waiting again.
+func (r *restoreRig) loseWaiting() uuid.UUID {
+	r.t.Helper()
+	id := r.submit(submission())
+	r.backUp()
+	r.drain()
+	r.putBack()
+	r.restart()
+	return id
+}
+
+func TestAQuestionWaitsForItsAccountsRequestLimit(t *testing.T) {
+	t.Parallel()
+	for name, order := range map[string]func(*restoreRig) uuid.UUID{
+		"Lost": (*restoreRig).loseWaiting,
+		"New": func(r *restoreRig) uuid.UUID {
+			r.restart()
+			return r.submit(submission())
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := setupRestore(t, nil, frozen)
+			id := order(r)
+			r.limit("sim")
+			for slots := 0; !r.intent(id).State.Final(); slots++ {
+				require.Less(t, slots, 20)
+				r.round()
+				r.round()
+				r.nextSlot()
+			}
+			r.requireLedger(1, "T1")
+			require.Positive(t, r.sellers["sim"].finds)
+		})
+	}
+}
+
+func TestAnOrderDoesNotWaitForAnotherAccountsRequestLimit(t *testing.T) {
+	t.Parallel()
+	r := setupRestore(t, nil, frozen)
+	r.restart()
+	r.limit("b")
+	require.NoError(t, r.work(r.submit(submission())))
+	r.requireLedger(1, "T1")
+	require.Equal(t, 1, r.questions())
+}
+
+func TestAnOrderAsksBeforeItEndsWithoutALabel(t *testing.T) {
+	t.Parallel()
+	cancel := func(r *restoreRig, id uuid.UUID) { r.cancel(id) }
+	expire := func(r *restoreRig, id uuid.UUID) {
+		r.exec(`UPDATE label_intents SET buy_by = now() WHERE intent_id = $1`, id)
+	}
+	for name, c := range map[string]struct {
+		withdraw func(*restoreRig, uuid.UUID)
+		state    machine.State
+		live     []string
+	}{"Cancelled": {cancel, machine.Rejected, nil}, "Expired": {expire, machine.Purchased, []string{"T1"}}} {
+		t.Run(name+"/Lost", func(t *testing.T) {
+			t.Parallel()
+			r := setupRestore(t, nil)
+			id := r.loseWaiting()
+			c.withdraw(r, id)
+			r.drain()
+			require.NotEmpty(t, r.lostReason())
+			r.beginRecovery()
+			r.drain()
+			require.Equal(t, c.state, r.intent(id).State)
+			r.requireLedger(1, c.live...)
+		})
+		for account, change := range map[string]func(*restoreRig){
+			"Healthy": func(*restoreRig) {},
+			"Paused":  func(r *restoreRig) { r.pause("sim") },
+			"Down":    func(r *restoreRig) { r.sellers["sim"].findErr = errors.New("503") },
+			"Removed": func(r *restoreRig) {
+				r.use(map[string]purchase.Account{"b": {Carrier: r.sellers["b"], Timeout: time.Second}})
+			},
+		} {
+			t.Run(name+"/"+account, func(t *testing.T) {
+				t.Parallel()
+				r := setupRestore(t, nil)
+				id := r.submit(submission())
+				r.restart()
+				change(r)
+				c.withdraw(r, id)
+				r.drain()
+				require.Equal(t, machine.Rejected, r.intent(id).State)
+				r.requireLedger(0)
+			})
+		}
+	}
+}
+
+func TestAnOrderThatWasNotBoughtRepeatsItsFailedQuestion(t *testing.T) {
+	t.Parallel()
+	r := setupRestore(t, nil)
+	id := r.loseWaiting()
+	r.sellers["sim"].findErr, r.sellers["sim"].down = errors.New("503"), true
+	for r.row(id).Calls == 0 {
+		require.True(t, r.round())
+	}
+	r.sellers["sim"].findErr, r.sellers["sim"].down = nil, false
+	r.drain()
+	r.requireLedger(1, "T1")
+	require.NotEmpty(t, r.lostReason())
+}
+
+func TestAThrottledQuestionIsRepeatedAFewTimes(t *testing.T) {
+	t.Parallel()
+	throttled := &carrier.AccountError{Fault: carrier.Throttled}
+	t.Run("UntilItIsAnswered", func(t *testing.T) {
+		t.Parallel()
+		r := setupRestore(t, map[string]carrier.Capabilities{"sim": reprinting})
+		r.search()
+		r.loseWaiting()
+		for r.sellers["sim"].findErr = throttled; r.sellers["sim"].finds < 2 && len(r.ledger.labels) == 1; {
+			require.True(t, r.round())
+		}
+		r.sellers["sim"].findErr = nil
+		r.drain()
+		r.requireLedger(1, "T1")
+	})
+	t.Run("AndThenTheOrderSells", func(t *testing.T) {
+		t.Parallel()
+		r := setupRestore(t, map[string]carrier.Capabilities{"sim": reprinting})
+		r.sellers["sim"].findErr = throttled
+		r.restart()
+		require.Equal(t, machine.Purchased, r.order(submission()).State)
+	})
+}
+
 func TestAnotherRecipientsLabelRevealsNothing(t *testing.T) {
 	t.Parallel()
 	r, s := setupRestore(t, map[string]carrier.Capabilities{"sim": reprinting}), submission()
@@ -211,19 +355,18 @@ func TestASandboxIsNoWitnessOfARealOrder(t *testing.T) {
 
 func TestALateResponseToAQuestionRevealsNothing(t *testing.T) {
 	t.Parallel()
-	r := setupRestore(t, nil)
+	r := setupRestore(t, map[string]carrier.Capabilities{"b": blind})
 	r.restart()
 	id := r.submit(submission())
-	requireSnooze(t, r.work(id))
-	// The order stops waiting and buys its label while the question is on its way.
+	// Another attempt takes the lease over and buys the label while the question is on its way.
 	r.sellers["sim"].beforeFind = func() {
-		r.exec(`UPDATE recovery_checks SET expires_at = now()`)
+		r.expireLease(id)
 		require.NoError(t, r.work(id))
 	}
 	r.drain()
 	r.requireLedger(1, "T1")
-	require.Positive(t, r.sellers["sim"].finds)
-	require.Empty(t, r.lostReason())
+	require.Equal(t, 2, r.questions())
+	require.Zero(t, r.count(`SELECT count(*) FROM recoveries`))
 }
 
 func TestQuestionsEndAfterEnoughOrders(t *testing.T) {
@@ -292,7 +435,6 @@ func TestANewDatabaseAdoptsTheLostInstallationsName(t *testing.T) {
 			require.NoError(t, begin(query.Installation("B0B0B0").Reference(early.Parcel)), "another installation's reference")
 			require.NoError(t, begin(strings.ToLower(reference)), "its correction")
 			require.ErrorIs(t, begin(reference), recovery.ErrOpen)
-			require.Nil(t, r.status().CreatedAt)
 			require.Equal(t, machine.Purchased, r.order(early).State)
 			require.Equal(t, machine.Purchased, r.order(late).State)
 			r.requireLedger(2, "T1", "T2")
@@ -311,6 +453,6 @@ func TestABackupKeepsItsName(t *testing.T) {
 	require.NoError(t, begin(time.Hour, referenceOf(s)))
 
 	r.exec(`UPDATE installation SET named_at = now(), adopted = false`)
-	require.NoError(t, begin(2*time.Hour, ""), "an operator who is unsure gives an earlier time")
-	require.NotNil(t, r.status().CreatedAt)
+	require.ErrorIs(t, begin(2*time.Hour, ""), recovery.ErrNeedsReference, "it could be a replacement that has bought a label")
+	require.NoError(t, begin(2*time.Hour, referenceOf(s)), "an operator who is unsure gives an earlier time")
 }

@@ -71,6 +71,9 @@ type seller struct {
 	loses  int
 	hidden bool
 
+	// down makes purchases fail without a sale.
+	down bool
+
 	// unknown is a reference whose lookups fail.
 	unknown string
 
@@ -87,6 +90,9 @@ func (s *seller) Check(carrier.Shipment) []carrier.FieldError { return nil }
 func (s *seller) Buy(_ context.Context, p carrier.Purchase) carrier.Result {
 	s.mu.Lock()
 	defer s.mu.Unlock()
+	if s.down {
+		return carrier.Result{Outcome: carrier.NotBought}
+	}
 	for _, sold := range s.labels {
 		if s.caps.Key != nil && sold.account == s.name && sold.key == p.CarrierKey {
 			return carrier.Result{Outcome: carrier.Bought, Label: new(sold.Label)}
@@ -179,9 +185,9 @@ type restoreRig struct {
 }
 
 // setupRestore has the accounts "sim" and "b" with lookups, unless accounts gives others.
-func setupRestore(t *testing.T, accounts map[string]carrier.Capabilities) *restoreRig {
+func setupRestore(t *testing.T, accounts map[string]carrier.Capabilities, changes ...option) *restoreRig {
 	t.Helper()
-	r := &restoreRig{testBundle: setup(t, blind), ledger: &ledger{refused: map[string]bool{}}, sellers: map[string]*seller{}}
+	r := &restoreRig{testBundle: setup(t, blind, changes...), ledger: &ledger{refused: map[string]bool{}}, sellers: map[string]*seller{}}
 	all := map[string]carrier.Capabilities{"sim": byLookup, "b": both}
 	maps.Copy(all, accounts)
 	configured := map[string]purchase.Account{}

@@ -170,6 +170,7 @@ var reasons = map[string]string{ //nolint:gosec // G101: bad_credentials is a re
 	"refused_for_good":              "Sending the same order again would not help.",
 	"refused_after_an_unknown":      "The carrier refused a retry, but an earlier request may have bought a label.",
 	"proved_not_bought":             "The request failed before anything was charged.",
+	"asked_for_lost_label":          "After a restart of the database, or during a recovery, Waybill asks for the order's label before it buys one.",
 	"asked_to_wait":                 "The carrier asked Waybill to try again later.",
 	"attempts_spent":                "All allowed attempts were used.",
 	"outcome_unknown":               "No usable response arrived. The carrier may have charged for a label.",

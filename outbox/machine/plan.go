@@ -15,7 +15,7 @@ const (
 	PrepareStep Step = "prepare" // Quote or create the shipment at no cost, then record and send the purchase.
 	LookupStep  Step = "lookup"  // Look up the result of an open call.
 	ProveStep   Step = "prove"   // Have an account with new credentials show a label that it has sold, before a key is repeated.
-	AskStep     Step = "ask"     // Ask the carriers whether a restore has lost the order's label, and return after the delay.
+	AskStep     Step = "ask"     // Ask the carriers whether a restore has lost the order's label, then buy or withdraw.
 	SearchStep  Step = "search"  // Hand the open call over to a search, which can prove only a sale.
 	MoveStep    Step = "move"    // After a restore, take an assumed call to another choice to look it up there.
 	RankStep    Step = "rank"    // Quote the order's choices and sort them by price.
@@ -24,7 +24,7 @@ const (
 	ReviewStep  Step = "leave"   // Stop for manual review.
 )
 
-// Plan is a step with its reason and, for WaitStep and AskStep, the delay.
+// Plan is a step with its reason and, for WaitStep, the delay.
 type Plan struct {
 	Step   Step
 	Reason Reason
@@ -35,10 +35,11 @@ type Plan struct {
 // recognise the call as a repeat: same account, same key, within the key's window. That is why a
 // timeout, which leaves its call open, cannot buy a second label.
 func Next(p Progress, account string, caps carrier.Capabilities, policy Policy) Plan {
-	if c, ok := ConcludeIdle(p); ok {
-		return Plan{Step: IdleStep, Reason: c.Reason}
-	}
-	switch {
+	switch idle, withdrawn := ConcludeIdle(p); {
+	case withdrawn && p.Unasked:
+		return Plan{Step: AskStep, Reason: AskedForLostLabel}
+	case withdrawn:
+		return Plan{Step: IdleStep, Reason: idle.Reason}
 	case p.Now.Before(p.NotBefore):
 		return Plan{Step: WaitStep, Reason: AskedToWait, Delay: p.untilDeadline(p.NotBefore.Sub(p.Now))}
 	case p.OpenCalls == 0 && p.Sold:
@@ -74,12 +75,10 @@ func call(p Progress, reason Reason) Plan {
 	switch {
 	case p.Held:
 		return Plan{Step: WaitStep, Reason: AccountHeld, Delay: heldDelay}
-	case p.OpenCalls == 0 && p.Unasked:
-		return Plan{Step: AskStep, Reason: CheckingParcel, Delay: questionDelay}
-	case p.OpenCalls == 0 && p.Locating:
-		return Plan{Step: WaitStep, Reason: CheckingParcel, Delay: questionDelay}
 	case p.Undecided || p.Locating:
 		return Plan{Step: WaitStep, Reason: CheckingParcel, Delay: undecidedDelay}
+	case p.OpenCalls == 0 && p.Unasked:
+		return Plan{Step: AskStep, Reason: AskedForLostLabel}
 	default:
 		return Plan{Step: CallStep, Reason: reason}
 	}

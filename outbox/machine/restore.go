@@ -17,9 +17,6 @@ const (
 // undecidedDelay is how often an intent asks whether its parcel's other versions allow a purchase.
 const undecidedDelay = 2 * time.Second
 
-// questionDelay is how often an intent looks whether the carriers have responded to its question.
-const questionDelay = 400 * time.Millisecond
-
 // ConcludeRelocated moves a lost call to another choice, where it is looked up next.
 func ConcludeRelocated(looked Conclusion, to Choice) Conclusion {
 	c := lookAgain(LookElsewhere, 0)

@@ -165,9 +165,10 @@ type Progress struct {
 	// Locating is true while those accounts are asked, and Located if one of them has the label.
 	Locating, Located bool
 
-	// Unasked is true if a restore may have lost a purchase although no call is assumed. The carriers are then asked once
-	// before the next new call, and Locating is true meanwhile.
-	Unasked bool
+	// Unasked is true if a restore may have lost a purchase although no call is assumed. The carriers are then asked before
+	// the next new call, or before the order is withdrawn. QuestionThrottles counts the questions that its account has throttled.
+	Unasked           bool
+	QuestionThrottles int
 
 	// Unproved is true if the open call may have been sent with other credentials, and the account has not shown since
 	// that it is the same customer. Neither a miss nor the carrier key then says anything about that call.

@@ -16,6 +16,7 @@ import (
 	"waybill/outbox/internal/failover"
 	"waybill/outbox/internal/intent"
 	"waybill/outbox/machine"
+	"waybill/outbox/recovery"
 )
 
 // Attempt is one lease and the one step that is taken under it.
@@ -35,8 +36,9 @@ type Attempt struct {
 	// quoteMissing is true if the order needed a quote and got none.
 	quoteMissing bool
 
-	// A RankStep sets quoted, and a step that moves an assumed call sets relocation. They are stored with the result.
+	// A RankStep sets quoted, an AskStep sets lost, and a step that moves an assumed call sets relocation. They are stored with the result.
 	quoted     *failover.Choices
+	lost       []recovery.Answer
 	relocation *intent.Relocation
 }
 
@@ -66,6 +68,8 @@ func (a *Attempt) Perform(ctx context.Context) (machine.Conclusion, error) {
 			return lookup, nil
 		}
 		return a.recordAndCall(ctx, lookup) // The lookups have proved that the open calls bought nothing.
+	case machine.AskStep:
+		return a.askFirst(ctx)
 	case machine.ProveStep:
 		return a.proveBeforeRepeat(ctx), nil
 	case machine.RankStep:
@@ -161,7 +165,7 @@ func (a *Attempt) Complete(ctx context.Context, conclusion machine.Conclusion) e
 		ctx = groupcommit.WithUrgency(ctx, groupcommit.Immediate) // Until the commit, only this process knows of the label.
 	}
 	result := a.Result(conclusion, a.cfg.Now())
-	result.JobID, result.Choices, result.Relocation = a.jobID, a.quoted, a.relocation
+	result.JobID, result.Choices, result.Lost, result.Relocation = a.jobID, a.quoted, a.lost, a.relocation
 	result.Staged = result.Files()
 	a.cfg.Documents.Stage(ctx, result.Staged, a.timeLeft()) // A document is durable before the commit that announces it.
 	completion, err := a.store(ctx, result)

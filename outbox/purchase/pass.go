@@ -42,7 +42,7 @@ func (p *Pass) allows(step machine.Step) bool {
 	switch step {
 	case machine.CallStep, machine.PrepareStep:
 		return p.Permit != nil && p.Permit.Purchase
-	case machine.LookupStep, machine.ProveStep:
+	case machine.LookupStep, machine.ProveStep, machine.AskStep: // Without a permit to buy, only a withdrawn order asks.
 		return p.Permit != nil
 	case machine.RankStep:
 		return p.quotes != nil

@@ -21,6 +21,7 @@ import (
 	"go.uber.org/zap"
 
 	"waybill/internal/groupcommit"
+	"waybill/internal/monitor"
 	"waybill/outbox/accountstate"
 	"waybill/outbox/fetch"
 	"waybill/outbox/internal/dispatch"
@@ -65,13 +66,18 @@ type Service struct {
 	// proofs holds the latest result of each [proof], so that one request serves all orders.
 	proofs sync.Map
 
+	// unanswered reports the accounts whose questions fail.
+	unanswered *monitor.Log
+
 	cfg     Config
 	routing *groupcommit.Batcher[routeRequest, routed]
 }
 
 // New starts a Service whose transactions run on ctx.
 func New(ctx context.Context, cfg Config) *Service {
-	s := &Service{cfg: cfg}
+	s := &Service{cfg: cfg, unanswered: monitor.NewLog(cfg.Logger.Named("buyer"),
+		"an account cannot be asked for lost labels, so orders may be bought without that check; if a backup was restored, begin a recovery",
+		"the account can be asked for lost labels again")}
 	s.routing = groupcommit.New(ctx, cfg.Batch, s.routeBatch)
 	return s
 }

@@ -19,9 +19,9 @@ import (
 // An order with several choices carries the assumed call from one to the next, until each has been looked up.
 func (s *Service) joinRestore(c *intent.Claim, row *intent.Row, pass *Pass) {
 	cleared, planner := row.Recovery.Cleared, s.Planner.Load()
-	if row.Recovery.Unasked && planner != nil {
-		c.Restore.Ask = planner.Askable(c.Order.Carrier)
-		c.Before.Unasked = len(c.Restore.Ask) > 0
+	if row.Recovery.Unasked() && planner != nil {
+		c.Restore.Ask, c.Restore.AskSince = planner.Askable(c.Order.Carrier), row.Recovery.AskSince
+		c.Before.Unasked, c.Before.QuestionThrottles = len(c.Restore.Ask) > 0, row.Recovery.Throttles
 	}
 	if row.Recovery.Unmet() {
 		addSkipped(c, row.Recovery.Skipped)

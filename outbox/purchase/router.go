@@ -103,13 +103,17 @@ func (r *router) decide(a *applicant) routed {
 	if wait := a.LeaseEnd.Sub(a.Progress.Now); wait > 0 {
 		return routed{result: river.JobSnooze(wait)}
 	}
+	_, known := a.worker.Accounts[a.Order.Carrier]
+	if !known {
+		a.Recovery.AskSince = time.Time{} // A withdrawal must not wait for an account that may never return.
+	}
 	if conclusion, ok := a.Withdrawal(); ok && !r.lostCommits && a.Progress.State == machine.Pending {
 		r.conclude(a, conclusion, nil)
 		return routed{ended: &conclusion}
 	}
 	// After a restore, only a claim can tell whether a call is open.
 	mayMove := a.Progress.MayMove() && !r.lostCommits && !a.Recovery.Unmet()
-	switch _, known := a.worker.Accounts[a.Order.Carrier]; {
+	switch {
 	case !known:
 		return r.routeUnknown(a, mayMove)
 	case r.cfg.Lineage.Lost():
@@ -167,6 +171,7 @@ func (r *router) askForStep(a *applicant, trial bool) routed {
 	// The exception is an order that could use another choice.
 	held := standing.Reason != "" && standing.Reason != policy.Throttled && (standing.Reason != policy.CarrierDown || a.Progress.HasFallback)
 	c := r.preview(a.Row, account, held)
+	_, withdrawn := machine.ConcludeIdle(c.Before)
 	open, lookup := c.Before.OpenCalls > 0, c.Account.Caps.Lookup
 	lastCall := lookup != nil && c.Before.NextCallIsLast(r.cfg.Policy)
 	if open {
@@ -187,9 +192,9 @@ func (r *router) askForStep(a *applicant, trial bool) routed {
 		if standing.Reason != "" || account.RequestsPerMinute > 0 || lastCall || !c.Before.LookupMayProve(*lookup, r.cfg.Policy) || !r.session.Allows(name, *t) {
 			t.Need = policy.Request
 		}
-	case step == machine.ProveStep:
+	case step == machine.ProveStep, step == machine.AskStep && withdrawn:
 		t.Need = policy.Request
-	case step == machine.CallStep, step == machine.PrepareStep, step == machine.WaitStep:
+	case step == machine.CallStep, step == machine.PrepareStep, step == machine.AskStep, step == machine.WaitStep:
 		t.Need = r.purchaseNeed(a, open)
 		if open && lookup != nil && standing.Reason == "" {
 			a.wakeBy(a.Progress.Now.Add(reconsiderEvery))

@@ -7,7 +7,7 @@ import (
 	"fmt"
 	"strings"
 
-	"waybill/outbox/machine"
+	"waybill/carrier"
 )
 
 // Installation is the name that references and carrier keys contain, so that two installations can share an account at a
@@ -74,9 +74,10 @@ func InstallationOf(reference string) Installation {
 	return Installation(reference[len(namedPrefix):][:nameLength])
 }
 
-// PurchaseKey returns the carrier key of the purchase that a caller has ordered under its idempotency key.
+// PurchaseKey returns the carrier key of the purchase that a caller has ordered under its idempotency key. It includes the
+// caller, so that equal keys of two callers are two purchases.
 func (n Installation) PurchaseKey(caller, key string, generation int) string {
-	return machine.CarrierKey(n.qualify(caller), key, generation)
+	return carrier.FormatKey(n.qualify(caller)+":"+key, generation)
 }
 
 // VoidKey returns the carrier key of that purchase's void. It has a prefix that no purchase's key can have. A suffix would

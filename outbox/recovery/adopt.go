@@ -3,7 +3,9 @@ package recovery
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
+	"time"
 	"uuid"
 
 	"github.com/jackc/pgx/v5"
@@ -15,34 +17,34 @@ import (
 
 // The refusals of a recovery whose labels would have other references than those that it looks up.
 var (
-	ErrNeedsReference = errors.New("this database is new, so its references differ from " +
-		"those of the lost labels, and a recovery would buy them again. Add --reference with the reference of any earlier label, " +
-		"which starts with WB and is shown on the label, in the carrier's portal and on invoices")
+	ErrNeedsReference = errors.New("a new database has other references than the one that it replaces, and would buy the lost labels again. " +
+		"Add --reference with the reference of any label from before the loss, which starts with WB and is shown on the label, in the " +
+		"carrier's portal and on invoices. If this database is a restored backup, you can give a later --lost-since instead")
 	ErrNotAReference = errors.New("--reference is mistyped, or is not a reference of Waybill's, which has 28 capital letters and digits and starts with WB")
 	ErrOtherName     = errors.New("--reference belongs to another installation. This database is older than the time in --lost-since, " +
 		"so it is the restored backup and keeps its references: leave out --reference")
 )
 
-// adoptName gives a database that replaces a lost one that installation's name. A restored backup has the name already. restored
-// is true if the lineage shows that the database has been restored or copied.
-func adoptName(ctx context.Context, tx pgx.Tx, r Restore, restored bool) (changed bool, _ error) {
+// adoptName gives a database that replaces a lost one that installation's name. A restored backup has the name already. A database
+// that was created after the loss began may be either, whatever it has done since, so only a reference can tell.
+func adoptName(ctx context.Context, tx pgx.Tx, r Restore) (changed bool, _ error) {
 	var own query.Installation
-	var younger, unused bool
-	if err := tx.QueryRow(ctx, `
-		SELECT name, named_at > $1, NOT adopted AND named_at > pg_postmaster_start_time() AND NOT EXISTS (SELECT FROM labels)
-		FROM installation`, r.LostSince).Scan(&own, &younger, &unused); err != nil {
+	var createdAt *time.Time
+	var adopted bool
+	if err := tx.QueryRow(ctx, `SELECT name, CASE WHEN named_at > $1 THEN named_at END, adopted FROM installation`,
+		r.LostSince).Scan(&own, &createdAt, &adopted); err != nil {
 		return false, err
 	}
 	reference := invoice.OurReference(strings.ToUpper(r.Reference))
 	lost := query.InstallationOf(reference)
 	switch {
-	case r.Reference == "" && younger && unused && !restored:
-		return false, ErrNeedsReference
+	case r.Reference == "" && createdAt != nil && !adopted:
+		return false, fmt.Errorf("this database was created at %s, after --lost-since: %w", createdAt.UTC().Format(time.RFC3339), ErrNeedsReference)
 	case r.Reference == "":
 		return false, nil
 	case reference == "", query.Mistyped(reference):
 		return false, ErrNotAReference
-	case lost != own && !younger:
+	case lost != own && createdAt == nil:
 		return false, ErrOtherName
 	}
 	// The lock keeps orders from being accepted or claimed under the old name meanwhile.
@@ -55,14 +57,16 @@ func adoptName(ctx context.Context, tx pgx.Tx, r Restore, restored bool) (change
 	return lost != own, renameUnsent(ctx, tx, lost)
 }
 
-// renameUnsent gives new references to the orders that no worker has tried yet, because they may be repeats of lost ones.
+// renameUnsent gives new references to the orders that have not been sent to a carrier, because they may be repeats of lost ones.
 func renameUnsent(ctx context.Context, tx pgx.Tx, name query.Installation) error {
 	var id uuid.UUID
 	var parcel query.Parcel
 	var ids []uuid.UUID
 	var references []string
 	selected := append(query.ParcelColumns(&parcel), columns.Read("i.intent_id", &id))
-	rows, _ := tx.Query(ctx, `SELECT `+selected.SQL()+` FROM label_intents AS i WHERE i.attempts = 0 AND i.finished_at IS NULL`)
+	rows, _ := tx.Query(ctx, `
+		SELECT `+selected.SQL()+` FROM label_intents AS i JOIN idempotency_keys AS k USING (caller_id, idem_key)
+		WHERE i.calls = 0 AND i.finished_at IS NULL AND k.lease_token IS NULL`)
 	if err := selected.ForEach(rows, func() error {
 		ids, references = append(ids, id), append(references, name.Reference(parcel))
 		return nil

@@ -24,8 +24,8 @@ type Repeated struct {
 	Actor, Why string
 }
 
-// DeclareRepeated records that one caller, or all, have repeated their lost orders. The orders that they send from now on are
-// bought at once, while the recovery stays open. Orders that were accepted earlier stay protected. So do those whose label a
+// DeclareRepeated records that one caller, or all, have repeated their lost orders. The orders that they send from now on
+// count as new, while the recovery stays open. Orders that were accepted earlier stay protected. So do those whose label a
 // lookup has found, and those whose FirstSentAt is before the recovery began.
 //
 // The declaration applies to the open recovery, and to the earlier ones that end with it. A later restore begins without

@@ -32,13 +32,15 @@ type Standing struct {
 	// while that is being checked, an earlier version is unfinished, or a loss is about to be reported.
 	Superseded, Undecided bool
 
-	// Locating is true while accounts are asked for the intent's own label. Found holds the id and
+	// Locating is true while other accounts are asked for the intent's own label. Found holds the id and
 	// the number of an account that has it, or is nil.
 	Locating bool
 	Found    []string
 
-	// Unasked is true if the order must ask the carriers for its label before it buys one: see [Questions].
-	Unasked bool
+	// AskSince is set if the order must ask the carriers for its label before it buys one or is withdrawn. It is the earliest time
+	// at which that label can have been bought. Throttles counts the questions that the order's account has throttled.
+	AskSince  time.Time
+	Throttles int
 
 	// Skipped lists the alternatives that the API skipped, if the lost call may still have gone to one of them.
 	Skipped []failover.Skipped
@@ -46,6 +48,9 @@ type Standing struct {
 
 // Unmet reports whether a call may have been lost that no claim has counted yet.
 func (s *Standing) Unmet() bool { return s.Recovery > s.Met }
+
+// Unasked reports whether the order must ask the carriers first.
+func (s *Standing) Unasked() bool { return !s.AskSince.IsZero() }
 
 // Columns reads the Standing of an intent i, given [Join].
 func Columns(s *Standing) columns.List {
@@ -59,7 +64,8 @@ func Columns(s *Standing) columns.List {
 		columns.Read("coalesce(parcel.undecided, false)", &s.Undecided),
 		columns.Read("coalesce(parcel.locating, false)", &s.Locating),
 		columns.Read("parcel.found", &s.Found),
-		columns.Read(unaskedSQL, &s.Unasked),
+		columns.Read("question.since", columns.ZeroIfNull(&s.AskSince)),
+		columns.Read("coalesce(question.throttles, 0)", &s.Throttles),
 		columns.Read("parcel.skipped", &s.Skipped),
 	}
 }
@@ -92,9 +98,9 @@ var Join = `
 			skipped_alternatives_to_check(i.intent_id, loss.since) AS skipped
 		FROM (SELECT) AS one
 		LEFT JOIN recovery_intents AS ri ON ri.intent_id = i.intent_id AND ri.recovery_id = i.recovery_id
-		WHERE EXISTS (SELECT FROM recoveries) OR i.created_at < (SELECT ask_until FROM unconfirmed_restart)
+		WHERE EXISTS (SELECT FROM recoveries)
 		LIMIT 1
-	) AS parcel ON true`
+	) AS parcel ON true` + questionJoin
 
 // SoldTwiceSQL is true if checks have found several live labels for an intent i.
 const SoldTwiceSQL = `(SELECT count(DISTINCT c.tracking_no) > 1 FROM recovery_checks AS c WHERE c.reference = i.reference AND c.result = 'live')`

@@ -65,9 +65,14 @@ type Planner struct {
 	Accounts []Account
 }
 
-// Askable returns the accounts that can show the label of an order for the named one.
-func (p Planner) Askable(name string) []Account {
-	return slices.DeleteFunc(alike(p.Accounts, name), func(a Account) bool { return !a.Lookup && !a.Search })
+// Askable names the accounts that can show the label of an order for the named one.
+func (p Planner) Askable(name string) (names []string) {
+	for _, a := range alike(p.Accounts, name) {
+		if a.Lookup || a.Search {
+			names = append(names, a.Name)
+		}
+	}
+	return names
 }
 
 // alike returns a copy of the accounts, without those that are apart from the named one.
@@ -84,7 +89,7 @@ func (p Planner) Advance(ctx context.Context) (n int, err error) {
 	err = p.Txn.DB.QueryRow(reading, `
 		SELECT EXISTS (SELECT FROM unconfirmed_restart WHERE ask_until = 'infinity'),
 			EXISTS (SELECT FROM recoveries WHERE NOT prepared) OR EXISTS (SELECT FROM recovery_intents WHERE stage <> 'done')
-			OR EXISTS (SELECT FROM recovery_checks WHERE result IS NULL) OR EXISTS (SELECT FROM recovery_checks WHERE recovery_id IS NULL)`,
+			OR EXISTS (SELECT FROM recovery_checks WHERE result IS NULL)`,
 	).Scan(&asking, &busy)
 	if err == nil && asking {
 		err = p.stopAsking(reading)
@@ -92,7 +97,7 @@ func (p Planner) Advance(ctx context.Context) (n int, err error) {
 	if err != nil || !busy {
 		return 0, err
 	}
-	for _, step := range []func(context.Context, pgx.Tx) (int, error){p.prepare, p.plan, p.review, p.enqueue, p.deleteQuestions, p.report} {
+	for _, step := range []func(context.Context, pgx.Tx) (int, error){p.prepare, p.plan, p.review, p.enqueue, p.report} {
 		done := 0
 		err = errors.Join(err, p.Txn.InPlainTx(ctx, func(ctx context.Context, tx pgx.Tx) (err error) {
 			done, err = step(ctx, tx)

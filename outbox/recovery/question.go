@@ -7,20 +7,11 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/internal/columns"
-	"waybill/outbox/jobs"
+	"waybill/outbox/machine"
 	"waybill/storage/lineage"
 )
 
 const (
-	// questionPatience is how long a question waits for its account. One that no worker could take up in that time is still sent,
-	// with lateTimeout.
-	questionPatience = 15 * time.Second
-	lateTimeout      = 2 * time.Second
-
-	// questionExpiry is when an order stops waiting in any case. It leaves time to revive the job of a worker that has died.
-	questionExpiry = 10 * time.Minute
-
 	// ordersToAskAbout is how many new orders are asked about after a restart, besides those that were waiting.
 	// One match stops all purchases, and callers repeat their lost orders early.
 	ordersToAskAbout = 200
@@ -34,70 +25,44 @@ const doubtSQL = `greatest(
 	CASE WHEN i.created_at < (SELECT ask_until FROM unconfirmed_restart) THEN (SELECT started_at FROM unconfirmed_restart) END,
 	(SELECT began_at FROM recoveries WHERE ended_at IS NULL))`
 
-// questionSinceSQL is the earliest time at which the label that a question asks for can have been bought.
-const questionSinceSQL = `least(
+// askSinceSQL is [Standing.AskSince].
+const askSinceSQL = `least(i.created_at,
 	(SELECT lost_since FROM unconfirmed_restart WHERE i.created_at < ask_until),
 	(SELECT ` + sinceSQL + ` FROM recoveries AS r WHERE ended_at IS NULL))`
 
-// unaskedSQL is [Standing.Unasked]. An order that is known to have, or may have, an earlier label is not asked about, because
-// finding that label would prove no loss.
-const unaskedSQL = `CASE WHEN ` + doubtSQL + ` > coalesce(loss.began_at, '-infinity') THEN NOT EXISTS (
-	SELECT FROM recovery_checks AS c WHERE c.intent_id = i.intent_id AND c.recovery_id IS NULL AND c.due_at >= ` + doubtSQL + `
-	UNION ALL SELECT FROM risked_calls AS risk WHERE risk.intent_id = i.intent_id
-	UNION ALL SELECT FROM carrier_calls AS c WHERE c.intent_id = i.intent_id AND coalesce(c.tracking_no, c.carrier_label_id) IS NOT NULL
-) ELSE false END`
+// questionJoin has a row if an intent i must ask before it buys at its present account. An order that is known to have, or may
+// have, an earlier label does not ask, because finding that label would prove no loss.
+const questionJoin = `
+	LEFT JOIN LATERAL (
+		SELECT ` + askSinceSQL + ` AS since, timeline.throttles
+		FROM (SELECT ` + doubtSQL + ` OFFSET 0) AS doubt (since), LATERAL (
+			SELECT
+				count(*) FILTER (WHERE question AND c.reason = '` + string(machine.AskedToWait) + `') AS throttles,
+				bool_or(question AND c.reason = '` + string(machine.AskedForLostLabel) + `') AS asked,
+				bool_or(coalesce(c.tracking_no, c.carrier_label_id) IS NOT NULL) AS sighted
+			FROM carrier_calls AS c, LATERAL (SELECT c.kind = 'find' AND c.choice_carrier = i.carrier AND c.recorded_at >= doubt.since) AS q (question)
+			WHERE c.intent_id = i.intent_id
+		) AS timeline
+		WHERE doubt.since > coalesce(loss.began_at, '-infinity') AND (timeline.asked OR timeline.sighted) IS NOT TRUE
+			AND NOT EXISTS (SELECT FROM risked_calls AS risk WHERE risk.intent_id = i.intent_id OFFSET 0)
+		LIMIT 1
+	) AS question ON true`
 
 // unreportedSQL is true for a recovery r that a carrier's label has begun, until the loss has been reported to the lineage.
 const unreportedSQL = `r.witnessed AND NOT r.prepared`
 
-// Questions collects the orders of a transaction that ask the carriers for their label before they buy it.
-type Questions struct {
-	// Jobs must be inserted in the transaction that sends the batch.
-	Jobs []jobs.CheckLabel
-
-	rows []question
-}
-
-type question struct {
-	id, intentID uuid.UUID
-	account      Account
-}
-
-// Add asks each of the accounts about an intent whose key is locked.
-func (q *Questions) Add(intentID uuid.UUID, accounts []Account) {
-	for _, a := range accounts {
-		id := uuid.NewV7()
-		q.rows, q.Jobs = append(q.rows, question{id, intentID, a}), append(q.Jobs, jobs.CheckLabel{CheckID: id, Carrier: a.Name})
-	}
-}
-
-// Queue stores the questions.
-func (q *Questions) Queue(batch *pgx.Batch) {
-	if len(q.rows) == 0 {
-		return
-	}
-	t := columns.Unnest(q.rows,
-		columns.Of("check_id", "uuid", func(q *question) uuid.UUID { return q.id }),
-		columns.Of("intent_id", "uuid", func(q *question) uuid.UUID { return q.intentID }),
-		columns.Of("carrier", "text", func(q *question) string { return q.account.Name }),
-		columns.Of("account", "text", func(q *question) string { return q.account.Number }))
-	batch.Queue(`
-		INSERT INTO recovery_checks (`+t.Names()+`, label_version, reference, due_at, expires_at, brief)
-		SELECT t.*, i.label_version, i.reference, now(), now() + `+t.Param(questionExpiry)+`::interval, true
-		FROM `+t.As("t")+`
-		CROSS JOIN LATERAL (SELECT * FROM label_intents AS i WHERE i.intent_id = t.intent_id LIMIT 1) AS i`, t.Args()...)
-}
-
-// recoverMatch hands a question that has found a label to a recovery, which from then on concerns its order. That is the latest
+// QueueMatch hands a label that a question has found to a recovery, which from then on concerns the order. That is the latest
 // recovery since the restart. If there is none, the label has revealed the loss, and begins a recovery that has ended before
 // any order was accepted. Such a recovery concerns only the orders whose label has been found.
-func recoverMatch(ctx context.Context, tx pgx.Tx, checkID uuid.UUID) error {
-	batch := &pgx.Batch{}
+//
+// The transaction must have checked the lease under which the question was sent. Otherwise the label may be one that a later
+// attempt has bought.
+func QueueMatch(batch *pgx.Batch, intentID uuid.UUID, found Answer) {
 	batch.Queue(`SELECT FROM unconfirmed_restart FOR UPDATE`) // Concurrent matches share one recovery.
 	batch.Queue(`
 		WITH latest AS (
-			SELECT r.recovery_id FROM recoveries AS r, recovery_checks AS c JOIN label_intents AS i USING (intent_id)
-			WHERE c.check_id = $1 AND r.recovery_id > coalesce(i.recovery_id, 0) AND r.began_at >= `+doubtSQL+`
+			SELECT r.recovery_id FROM recoveries AS r, label_intents AS i
+			WHERE i.intent_id = $2 AND r.recovery_id > coalesce(i.recovery_id, 0) AND r.began_at >= `+doubtSQL+`
 			ORDER BY r.recovery_id DESC LIMIT 1
 		), begun AS (
 			INSERT INTO recoveries (witnessed, lost_since, began_by, began_why, ended_at, ended_by, ended_why)
@@ -106,8 +71,11 @@ func recoverMatch(ctx context.Context, tx pgx.Tx, checkID uuid.UUID) error {
 		), reported_again AS (
 			UPDATE recoveries SET prepared = false WHERE witnessed AND recovery_id IN (TABLE latest)
 		)
-		UPDATE recovery_checks SET recovery_id = (TABLE latest UNION ALL TABLE begun) WHERE check_id = $1`, checkID)
-	return tx.SendBatch(ctx, batch).Close()
+		INSERT INTO recovery_checks (check_id, recovery_id, intent_id, label_version, reference, carrier, account, due_at, expires_at, result, tracking_no)
+		SELECT $1, (TABLE latest UNION ALL TABLE begun), intent_id, label_version, reference, $3, $4, now(), now(), $5, $6
+		FROM label_intents WHERE intent_id = $2
+		ON CONFLICT ON CONSTRAINT recovery_checks_once DO UPDATE SET result = $5, tracking_no = $6`,
+		uuid.NewV7(), intentID, found.carrier, found.account, found.result, found.trackingNo)
 }
 
 // report stops all work for a loss that a carrier has revealed, once the labels that were found are stored.
@@ -139,15 +107,4 @@ func (p Planner) stopAsking(ctx context.Context) error {
 		WHERE ask_until = 'infinity' AND started_at < (SELECT created_at FROM label_intents ORDER BY intent_id DESC OFFSET $1 LIMIT 1)`,
 		ordersToAskAbout-1)
 	return err
-}
-
-// deleteQuestions deletes the questions of the orders that have finished.
-func (Planner) deleteQuestions(ctx context.Context, tx pgx.Tx) (int, error) {
-	tag, err := tx.Exec(ctx, `
-		DELETE FROM recovery_checks WHERE check_id = ANY (ARRAY(
-			SELECT check_id FROM recovery_checks AS c
-			WHERE recovery_id IS NULL AND (SELECT finished_at IS NULL FROM label_intents AS i WHERE i.intent_id = c.intent_id) IS NOT TRUE
-			LIMIT $1 FOR UPDATE SKIP LOCKED
-		))`, wakeBatch)
-	return int(tag.RowsAffected()), err
 }

@@ -16,9 +16,9 @@
 //
 // An order that no recovery concerns may still have been lost, if it was declared new too early, or if nobody has noticed the
 // restore. While a recovery is open, and after a restart that no witness has confirmed, such an order therefore asks a question
-// before it buys: one check of its own label at every account that has a lookup or a search. A miss or an error changes nothing.
-// A match makes a recovery concern the order, which then gets that label. If no operator has begun a recovery, the match has
-// revealed the loss, and purchases stop.
+// before it buys or is withdrawn: its attempt sends one [Ask] to every account that has a lookup or a search. A miss or an error
+// changes nothing. A match is stored as a check, which makes a recovery concern the order, so that it gets that label. If no operator
+// has begun a recovery, the match has revealed the loss, and purchases stop.
 //
 // Lookups at accounts that an order does not name are best effort, so that one slow account cannot stop every purchase. A
 // label that is recovered void never voids its predecessor, because it may have been cancelled during its call.
@@ -84,12 +84,8 @@ func (st Store) Begin(ctx context.Context, r Restore) error {
 		return errors.New("a recovery needs since when things are lost, who says so, and why")
 	}
 	actor, why := carrier.Sanitise(r.Actor), carrier.Sanitise(r.Why)
-	question, err := st.Question(ctx)
-	if err != nil {
-		return err
-	}
-	err = pgx.BeginFunc(ctx, st.DB, func(tx pgx.Tx) error {
-		renamed, err := adoptName(ctx, tx, r, question != "")
+	err := pgx.BeginFunc(ctx, st.DB, func(tx pgx.Tx) error {
+		renamed, err := adoptName(ctx, tx, r)
 		if err != nil {
 			return err
 		}

@@ -33,9 +33,6 @@ type Status struct {
 	// Checks counts the lookups of other versions and of the backup's labels that are still to be made.
 	Checks int
 
-	// CreatedAt is set if the database was created after LostSince, and has not adopted the name of an earlier one.
-	CreatedAt *time.Time
-
 	// Removed lists the accounts that were in use at the backup, and that no worker can ask now.
 	Removed []string
 
@@ -141,8 +138,7 @@ func (st Store) Status(ctx context.Context) (Status, error) {
 	rows, _ := st.DB.Query(ctx, `
 		SELECT r.recovery_id, `+sinceSQL+` AS lost_since, r.began_at, r.began_by, r.ended_at, ended.*, unfinished.*,
 			NOT r.prepared AND r.ended_at IS NULL AS unplanned,
-			(SELECT named_at FROM installation WHERE named_at > r.lost_since AND NOT adopted) AS created_at,
-			(SELECT count(*) FROM recovery_checks WHERE result IS NULL AND recovery_id IS NOT NULL) AS checks,
+			(SELECT count(*) FROM recovery_checks WHERE result IS NULL) AS checks,
 			ARRAY(`+sellersSQL+` AND n.carrier IN (SELECT carrier FROM removed_accounts) ORDER BY 1) AS removed
 		FROM (SELECT * FROM recoveries WHERE NOT witnessed ORDER BY recovery_id DESC LIMIT 1) AS r,
 		LATERAL (

@@ -105,11 +105,11 @@ var scenarios = map[string]scenario{
 	"Resent":        {replies: never, caps: byKey, quickClass: carrier.ByLookup, quickEvents: []string{"record"}},
 
 	"Asked": {
-		doubting: doubting{restarted: true}, caps: reprinting, quickClass: carrier.Blind, quickEvents: []string{"check"},
+		doubting: doubting{restarted: true}, caps: reprinting, quickClass: carrier.Blind, quickEvents: []string{"ask"},
 	},
 	"Forgotten": {
 		doubting: doubting{restarted: true, forgotten: true}, caps: new(classes[carrier.ByLookup]),
-		quickClass: carrier.ByLookup, quickEvents: []string{"check"},
+		quickClass: carrier.ByLookup, quickEvents: []string{"ask"},
 	},
 	"Rotated": {
 		doubting: doubting{rotated: true}, replies: never, caps: new(classes[carrier.ByLookup]),
@@ -164,7 +164,7 @@ func (sc scenario) covers(h hit) bool {
 	case sc.down:
 		return h.point == "account.before_commit" || h.point == "complete.before_commit" || h.point == "complete.after_commit"
 	case sc.restarted:
-		return event == "claim" || event == "complete"
+		return event == "claim" || event == "record" || event == "complete" || event == "check"
 	case sc.reconfigured, sc.rotated:
 		return event == "look_up"
 	case sc.risking != risking{}:

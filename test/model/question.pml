@@ -1,30 +1,32 @@
 /* One order, and a server that restarts without a witness. The restart may have put a backup back.
  *
- * The order asks the carrier for its label before it buys. A match gives it that label and stops purchases. The response can
- * take so long that the order stops waiting, which this model allows only if nothing was lost, as it does a miss or an error.
+ * The order asks the carrier for its label before it buys or is withdrawn. A match gives it that label and stops purchases. The
+ * response can take so long that another attempt takes the lease over. This model allows a miss or an error only if nothing was lost.
  *
  * Each BUG_ removes a safeguard, and each LIMIT_ breaks an assumption. */
 
-mtype = { pending, purchased, unasked, open, missed, matched, expired };
+mtype = { pending, purchased, withdrawn, unasked, open, missed, matched };
 
 /* The database and its backup. */
 mtype state = pending, saved_state = pending;
 mtype question = unasked, saved_question = unasked;
 bool alarm = false;
 
-/* The world. in_flight is true while the carrier has yet to respond. */
+/* The world. in_flight is true while the carrier has yet to respond, and late if that is to an attempt that has lost its lease. */
 byte restarts = 0;
 byte charges = 0;
 bool lost = false;
-bool in_flight = false;
+bool in_flight = false, late = false;
 bool foreign = false; /* Another installation has a label under the same reference. */
 
 #define CHARGED_ONCE (charges <= 1)
 #define ALARM_IS_TRUE (!alarm || lost)
+#define NO_LABEL_LEFT_BEHIND (state != withdrawn || charges == 0)
 
 inline laws() {
 	assert(CHARGED_ONCE);
-	assert(ALARM_IS_TRUE)
+	assert(ALARM_IS_TRUE);
+	assert(NO_LABEL_LEFT_BEHIND)
 }
 
 #ifdef LIMIT_MISS
@@ -36,13 +38,13 @@ inline laws() {
 #ifdef BUG_NO_WAIT
 #define ANSWERED (question != unasked && question != matched)
 #else
-#define ANSWERED (question == missed || question == expired)
+#define ANSWERED (question == missed)
 #endif
 
-#ifdef BUG_LATE_RESPONSE_COUNTS
-#define COUNTS true
+#ifdef BUG_WITHDRAWN_UNASKED
+#define MAY_WITHDRAW true
 #else
-#define COUNTS (question == open)
+#define MAY_WITHDRAW (restarts == 0 || ANSWERED)
 #endif
 
 inline ask() {
@@ -52,10 +54,17 @@ inline ask() {
 inline answer() {
 	in_flight = false;
 	if
-	:: COUNTS && (charges > 0 || foreign) -> question = matched; alarm = true
-	:: COUNTS && MAY_FAIL -> question = missed
-	:: else
+	:: charges > 0 || foreign -> question = matched; alarm = true
+	:: MAY_FAIL -> question = missed
 	fi;
+	laws()
+}
+
+inline answer_late() {
+	late = false;
+#ifdef BUG_LATE_RESPONSE_COUNTS
+	alarm = alarm || charges > 0;
+#endif
 	laws()
 }
 
@@ -85,7 +94,11 @@ end:
 	do
 	:: atomic { state == pending && restarts > 0 && question == unasked -> ask() }
 	:: atomic { in_flight -> answer() }
-	:: atomic { question == open && MAY_FAIL -> question = expired }
+	:: atomic { in_flight -> in_flight = false; late = true; question = unasked }
+	:: atomic { late -> answer_late() }
+#ifdef WITHDRAWS
+	:: atomic { state == pending && MAY_WITHDRAW -> state = withdrawn; laws() }
+#endif
 	:: atomic { state == pending && (restarts == 0 || ANSWERED) -> buy() }
 	:: atomic { state == pending && question == matched -> state = purchased }
 	:: atomic { saved_state = state; saved_question = question }

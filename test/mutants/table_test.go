@@ -187,8 +187,8 @@ var table = []mutant{
 		"a slow machine would claim for ever, and never call",
 	},
 	{
-		"two callers' equal keys are one at the carrier", "outbox/machine/key.go",
-		one(`caller+":"+key`, `key`),
+		"two callers' equal keys are one at the carrier", "outbox/query/reference.go",
+		one(`FormatKey(n.qualify(caller)+":"+key`, `FormatKey(n.qualify("")+":"+key`),
 		"./outbox", "TestAccept/EqualKeysOfTwoCallersAreTwoIntents",
 		"the second caller would get the first one's label",
 	},
@@ -680,7 +680,7 @@ var table = []mutant{
 	},
 	{
 		"a carrier key leaves out the installation's name", "outbox/query/reference.go",
-		one(`machine.CarrierKey(n.qualify(caller), key, generation)`, `machine.CarrierKey(caller, key, generation)`),
+		one(`carrier.FormatKey(n.qualify(caller)+":"+key`, `carrier.FormatKey(caller+":"+key`),
 		"./outbox/query", "TestNamesNeverChange",
 		"a carrier would replay another installation's label",
 	},
@@ -691,10 +691,16 @@ var table = []mutant{
 		"a restore in place would buy every lost order again",
 	},
 	{
-		"a late response to a question counts", "outbox/recovery/checker.go",
-		one(`WHEN $4 AND expires_at <= clock_timestamp()`, `WHEN $4 AND false`),
-		"./outbox", "TestALateResponseToAQuestionRevealsNothing",
-		"the order's own new label would stop all purchases",
+		"an order is withdrawn without asking after a restart", "outbox/internal/intent/row.go",
+		one(` && !r.Recovery.Unasked()`, ``),
+		"./outbox", "TestAnOrderAsksBeforeItEndsWithoutALabel",
+		"a cancelled order's lost label would stay live",
+	},
+	{
+		"a failed question counts as asked", "outbox/machine/question.go",
+		one(`c.State.Final() || failure != nil && !c.Unbegun`, `c.State.Final()`),
+		"./outbox", "TestAnOrderThatWasNotBoughtRepeatsItsFailedQuestion",
+		"a carrier that is down just after a restore would sell every lost label again",
 	},
 	{
 		"a miss counts under another secret", "outbox/purchase/credentials.go",

@@ -16,7 +16,7 @@ import (
 type RecoveryCommands struct {
 	Begin    beginRecoveryCommand  `cmd:"" help:"Start recovery after a restore, before starting any worker. Workers then assume that carrier calls may be unrecorded."`
 	Dismiss  dismissCommand        `cmd:"" help:"Resume the purchases that were stopped for lost commits, after a planned switchover or upgrade that lost nothing."`
-	Repeated repeatedCommand       `cmd:"" help:"Declare that callers have repeated their lost orders. Their new orders then no longer wait, and the recovery stays open."`
+	Repeated repeatedCommand       `cmd:"" help:"Declare that callers have repeated their lost orders. Their later orders then count as new, and the recovery stays open."`
 	Status   recoveryStatusCommand `cmd:"" help:"Show what the latest recovery has done, and what remains."`
 	End      endRecoveryCommand    `cmd:"" help:"End recovery once every carrier charge since the backup is accounted for."`
 }
@@ -45,15 +45,10 @@ func (c beginRecoveryCommand) Run(p *command.Process) error {
 		err := store.Begin(p.Ctx, recovery.Restore{
 			LostSince: c.LostSince, Actor: c.Actor, Why: reason(p, c.Why), Reference: c.Reference, CheckLabels: int(c.CheckLabels),
 		})
-		if err != nil {
-			return err
+		if err == nil {
+			fmt.Fprintf(p.Stderr, "Recovery has begun: what happened after %s may be lost. Workers may start.\n", stamp(c.LostSince))
 		}
-		fmt.Fprintf(p.Stderr, "Recovery has begun: what happened after %s may be lost. Workers may start.\n", stamp(c.LostSince))
-		// The recovery has begun even if the role may not read its status.
-		if status, err := store.Status(p.Ctx); err == nil {
-			printYoungDatabase(p.Stderr, status)
-		}
-		return nil
+		return err
 	})
 }
 
@@ -98,7 +93,7 @@ func (c repeatedCommand) Run(p *command.Process) error {
 	return withRecovery(p, c.Database, func(store recovery.Store) error {
 		err := store.DeclareRepeated(p.Ctx, recovery.Repeated{CallerID: c.Caller, AllCallers: c.All, Actor: c.Actor, Why: reason(p, c.Why)})
 		if err == nil {
-			fmt.Fprintf(p.Stderr, "New orders of %s are now bought at once. Earlier orders stay protected, and the recovery stays open.\n",
+			fmt.Fprintf(p.Stderr, "New orders of %s are now bought after one question to the carriers. Earlier orders stay protected, and the recovery stays open.\n",
 				cmp.Or(c.Caller, "all callers"))
 		}
 		return err

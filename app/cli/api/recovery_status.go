@@ -83,7 +83,6 @@ func printRecovery(out io.Writer, s recovery.Status) error {
 	}
 	printProblems(table, s)
 	if s.EndedAt == nil {
-		printYoungDatabase(table, s)
 		printNewOrders(table, s)
 	}
 	if s.Settled() {
@@ -135,24 +134,16 @@ func printProblems(table command.Table, s recovery.Status) {
 	}
 }
 
-// printYoungDatabase covers a database that has been in use, so that it could be a backup as well as a replacement.
-func printYoungDatabase(out io.Writer, s recovery.Status) {
-	if s.CreatedAt != nil {
-		fmt.Fprintf(out, "\nThis database was created at %s, and cannot find labels from before that. If it replaces an older one,\n"+
-			`run "waybill recovery begin" again, with --reference.`+"\n", stamp(*s.CreatedAt))
-	}
-}
-
-// printNewOrders says which orders are bought at once.
+// printNewOrders says which orders count as new, and so wait only for one question to the carriers.
 func printNewOrders(out io.Writer, s recovery.Status) {
-	fmt.Fprintf(out, "\nOrders with a first_sent_at after %s are bought at once.\n", stamp(s.BeganAt.Add(recovery.ClockSkew)))
+	fmt.Fprintf(out, "\nOrders with a first_sent_at after %s count as new.\n", stamp(s.BeganAt.Add(recovery.ClockSkew)))
 	for _, c := range s.Conflicts {
 		fmt.Fprintf(out, "The first_sent_at of %s is ignored, because it was wrong for intent %s at %s.\n"+
 			"  Have that caller send the same time with every retry. Reconciliation reports any order that was bought twice.\n",
 			c.CallerID, c.IntentID, stamp(c.SeenAt))
 	}
 	for _, d := range s.Declarations {
-		fmt.Fprintf(out, "New orders of %s are bought at once. %s declared at %s that repeating had finished.\n",
+		fmt.Fprintf(out, "Further orders of %s count as new. %s declared at %s that repeating had finished.\n",
 			cmp.Or(d.CallerID, "all callers"), d.Actor, stamp(d.At))
 	}
 	if len(s.Undeclared) > 0 {

@@ -12,8 +12,8 @@ import (
 // quotePatience is how long a caller's quote waits for its slot.
 const quotePatience = 5 * time.Second
 
-// Quote returns a permit for a caller's request for rates, which waits in its process instead of being
-// parked. If it cannot go within five seconds, the error is a throttled [*carrier.AccountError].
+// Quote returns a permit for a request that waits in its process instead of being parked, such as a caller's request for
+// rates. If it cannot go within five seconds, the error is a throttled [*carrier.AccountError].
 func (d *Dispatcher) Quote(ctx context.Context, a Account) (*Permit, error) {
 	if permit, err := d.Unmetered(ctx, a, policy.Request); permit != nil || err != nil {
 		return permit, err

@@ -212,11 +212,8 @@ func (s *Store) decide(c *Claim, req ClaimRequest, row *Row, plans *plannedSteps
 	case machine.CallStep:
 		c.Order.Generation = c.nextGeneration()
 		plans.attempts = append(plans.attempts, openCall(c, row.LeaseEnd))
-	case machine.PrepareStep, machine.LookupStep, machine.ProveStep, machine.RankStep, machine.IdleStep, machine.MoveStep:
+	case machine.PrepareStep, machine.LookupStep, machine.ProveStep, machine.AskStep, machine.RankStep, machine.IdleStep, machine.MoveStep:
 		plans.attempts = append(plans.attempts, withoutCall(c))
-	case machine.AskStep:
-		plans.questions.Add(req.IntentID, c.Restore.Ask)
-		fallthrough
 	case machine.WaitStep:
 		c.Wait = c.Plan.Delay
 		return plans.release(c, Postponed)

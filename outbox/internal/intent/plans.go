@@ -7,15 +7,13 @@ import (
 	"waybill/outbox/internal/txn"
 	"waybill/outbox/machine"
 	"waybill/outbox/query"
-	"waybill/outbox/recovery"
 	"waybill/outbox/search"
 )
 
 // plannedSteps collects what a batch of claims has decided, to write it in one round trip.
 type plannedSteps struct {
-	attempts  []attempt
-	searches  search.Starts
-	questions recovery.Questions
+	attempts []attempt
+	searches search.Starts
 
 	// review lists the intents that need manual review, and evidence says why.
 	review   events.Ended

@@ -60,7 +60,6 @@ func (s *Store) writePlans(ctx context.Context, tx pgx.Tx, claims []*Claim, p *p
 		p.review.QueueCheck(batch)
 	}
 	p.searches.Queue(batch)
-	p.questions.Queue(batch)
 	queueRelease(batch, p.released)
 	queueRefuse(batch, p.refused)
 	queueEvidence(batch, append(assumed, p.evidence...))
@@ -71,9 +70,6 @@ func (s *Store) writePlans(ctx context.Context, tx pgx.Tx, claims []*Claim, p *p
 		return err
 	}
 	if err := jobs.Insert(ctx, tx, s.cfg.River, p.searches.Jobs); err != nil {
-		return err
-	}
-	if err := jobs.Insert(ctx, tx, s.cfg.River, p.questions.Jobs); err != nil {
 		return err
 	}
 	return p.review.Publish(ctx, tx, s.cfg.River)

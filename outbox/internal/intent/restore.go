@@ -27,8 +27,9 @@ type Restore struct {
 	// Found is [recovery.Standing.Found].
 	Found []string
 
-	// Ask lists the accounts that a [machine.AskStep] asks.
-	Ask []recovery.Account
+	// Ask names the accounts that a [machine.AskStep] asks, and AskSince is [recovery.Standing.AskSince].
+	Ask      []string
+	AskSince time.Time
 }
 
 // queueAssumedCalls records the calls that the claims have assumed, and returns their timeline entries.

@@ -10,6 +10,7 @@ import (
 	"waybill/outbox/internal/failover"
 	"waybill/outbox/machine"
 	"waybill/outbox/query"
+	"waybill/outbox/recovery"
 	"waybill/outbox/void"
 	"waybill/storage/document"
 )
@@ -42,6 +43,9 @@ type Result struct {
 
 	// Relocation moves a call that a restore may have lost to another account, or is nil.
 	Relocation *Relocation
+
+	// Lost holds the answers that have shown a label for an order without a call on record.
+	Lost []recovery.Answer
 
 	// earlierCall is the token of the call that a lookup asked about. It is uuid.Nil for the attempt's own call.
 	earlierCall uuid.UUID

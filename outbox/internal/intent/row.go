@@ -42,10 +42,10 @@ func (r *Row) NeedsJob() bool {
 }
 
 // Withdrawal returns the conclusion that ends a withdrawn order, if the order provably has no label. After a
-// restore, nothing proves that until a claim has checked the order.
+// restore, or a restart that may have been one, nothing proves that until a claim has checked the order.
 func (r *Row) Withdrawal() (machine.Conclusion, bool) {
 	conclusion, withdrawn := machine.ConcludeIdle(r.Progress)
-	return conclusion, withdrawn && !r.Recovery.Unmet()
+	return conclusion, withdrawn && !r.Recovery.Unmet() && !r.Recovery.Unasked()
 }
 
 // Result returns the result that stores a conclusion without a lease.
@@ -100,7 +100,7 @@ func queueReadRows(batch *pgx.Batch, ids ...uuid.UUID) map[uuid.UUID]*Row {
 		return selected.ForEach(r, func() error {
 			row := scanned
 			scanned = Row{} // Rows must not share slices or choices.
-			row.Progress.Locating = row.Recovery.Locating && (row.Recovery.Restored || row.Progress.OpenCalls == 0)
+			row.Progress.Locating = row.Recovery.Locating && row.Recovery.Restored
 			row.Progress.Restored = row.Recovery.Restored
 			row.Progress.Superseded, row.Progress.Undecided = row.Recovery.Superseded, row.Recovery.Undecided
 			if choices := row.Order.Choices; choices != nil {

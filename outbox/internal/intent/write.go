@@ -13,6 +13,7 @@ import (
 	"waybill/outbox/internal/txn"
 	"waybill/outbox/jobs"
 	"waybill/outbox/machine"
+	"waybill/outbox/recovery"
 	"waybill/outbox/search"
 	"waybill/outbox/void"
 	"waybill/storage/document"
@@ -116,6 +117,11 @@ func (s *Store) write(ctx context.Context, tx pgx.Tx, w *writes) error {
 	queueConclusions(batch, w.intents)
 	queueChoices(batch, w.intents)
 	queueStats(batch, w.intents)
+	for i := range w.intents {
+		for _, found := range w.intents[i].Lost {
+			recovery.QueueMatch(batch, w.intents[i].Lease.IntentID, found)
+		}
+	}
 	w.searches.Queue(batch)
 	queueEvidence(batch, w.evidence)
 	for _, row := range w.kept {
