@@ -62,6 +62,7 @@ var parts = []part{
 	{"peak", (*run).peak, realistic, 6},
 	{"overload", (*run).overload, light, 5},
 	{"two-step", (*run).twoStep, realistic, 3},
+	{"recovery", (*run).recovery, usps, 1},
 	{"objects", (*run).objects, realistic, 4},
 	{"large", (*run).large, realistic, 0},
 	{"tracing", (*run).tracing, light, 1},

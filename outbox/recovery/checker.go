@@ -13,7 +13,6 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/columns"
-	"waybill/internal/fault"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/failover"
 	"waybill/outbox/internal/labeljob"
@@ -85,9 +84,6 @@ func (w *Checker) Work(ctx context.Context, job *river.Job[jobs.CheckLabel]) err
 	if err != nil {
 		return err
 	}
-	if err := fault.Point(ctx, "check", "before_send"); err != nil {
-		return err
-	}
 	calling, cancel := context.WithTimeout(ctx, permit.Timeout)
 	defer cancel()
 	answer, err := c.ask(calling, permit.Carrier, permit.Observe)
@@ -145,9 +141,6 @@ func (w *Checker) save(ctx context.Context, c *openCheck, answer Answer) error {
 	err := w.txn.InPlainTx(context.WithoutCancel(ctx), func(ctx context.Context, tx pgx.Tx) error {
 		if _, err := tx.Exec(ctx, `UPDATE recovery_checks SET result = $2, tracking_no = $3 WHERE check_id = $1 AND result IS NULL`,
 			c.id, answer.result, answer.trackingNo); err != nil {
-			return err
-		}
-		if err := fault.Point(ctx, "check", "result_written"); err != nil {
 			return err
 		}
 		return void.Adopt(ctx, tx, w.river, c.carrier, answer.voided)

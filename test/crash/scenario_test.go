@@ -164,7 +164,7 @@ func (sc scenario) covers(h hit) bool {
 	case sc.down:
 		return h.point == "account.before_commit" || h.point == "complete.before_commit" || h.point == "complete.after_commit"
 	case sc.restarted:
-		return event == "claim" || event == "record" || event == "complete" || event == "check"
+		return event == "claim" || event == "record" || event == "complete"
 	case sc.reconfigured, sc.rotated:
 		return event == "look_up"
 	case sc.risking != risking{}:

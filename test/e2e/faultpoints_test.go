@@ -70,7 +70,7 @@ func reaches(class simulator.Mode, event string) bool {
 		return class != simulator.Blind
 	case "archive": // TestArchiverIsKilledAtEveryPoint
 		return false
-	case "document", "link", "prepare", "cancel", "upload", "move", "search", "ask", "check", "release",
+	case "document", "link", "prepare", "cancel", "upload", "move", "search", "ask", "release",
 		"manifest", "manifest_create", "manifest_claim", "manifest_call", "manifest_result":
 		return false
 	default:
