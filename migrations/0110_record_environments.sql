@@ -4,14 +4,10 @@ ALTER TABLE account_names
     ADD COLUMN environment text NOT NULL DEFAULT '',
     ADD COLUMN configured boolean NOT NULL DEFAULT false;
 
--- A connector may declare that it is a sandbox although its entry does not say so. Waybill has validated the declaration, but
--- Postgres refuses some valid JSON, so a pattern reads it.
+-- A connector counts as production until its first declaration has been recorded.
 CREATE VIEW real_accounts AS
-    SELECT carrier, environment FROM account_names AS n
-    WHERE configured AND environment IN ('production', 'local') AND NOT EXISTS (
-        SELECT FROM connector_declarations AS d
-        WHERE d.fingerprint = n.fingerprint AND convert_from(d.declaration, 'UTF8') ~ '"sandbox"\s*:\s*true'
-    );
+    SELECT carrier, coalesce(nullif(environment, ''), 'production') AS environment FROM account_names
+    WHERE configured AND (environment IN ('production', 'local') OR environment = '' AND kind = 'http');
 
 CREATE FUNCTION sells_real_labels() RETURNS boolean
 LANGUAGE plpgsql STABLE SET jit = off AS $$

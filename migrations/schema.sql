@@ -2501,11 +2501,8 @@ CREATE VIEW public.outdated_workers AS
 
 -- storage/accountid: The configured accounts that sell real labels.
 CREATE VIEW public.real_accounts AS
-    SELECT carrier, environment FROM account_names AS n
-    WHERE configured AND environment IN ('production', 'local') AND NOT EXISTS (
-        SELECT FROM connector_declarations AS d
-        WHERE d.fingerprint = n.fingerprint AND convert_from(d.declaration, 'UTF8') ~ '"sandbox"\s*:\s*true'
-    );
+    SELECT carrier, coalesce(nullif(environment, ''), 'production') AS environment FROM account_names
+    WHERE configured AND (environment IN ('production', 'local') OR environment = '' AND kind = 'http');
 
 -- outbox/accountstate: The accounts that have had no worker for long enough to count as removed.
 CREATE VIEW public.removed_accounts AS

@@ -12,6 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/carrier/carrierkind"
 	"waybill/carrier/connector"
 	"waybill/outbox/accept"
 	"waybill/outbox/internal/dispatch"
@@ -163,6 +164,7 @@ type rateless struct {
 type connectorMethods interface {
 	Refresh(ctx context.Context) (*connector.Declaration, error)
 	Adopt(d *connector.Declaration)
+	Bind(recorded carrierkind.Environment)
 	Mismatch() error
 	AsDeclared() connector.Account
 }

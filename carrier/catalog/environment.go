@@ -10,22 +10,16 @@ import (
 	"waybill/carrier/connector"
 )
 
-// Environment returns the named account's environment, or "" for an unknown name. A connector that declares itself a sandbox
-// is one, even if its entry does not say so.
+// Environment returns the named account's environment, or "" for an unknown name.
 func (c *Catalog) Environment(name string) carrierkind.Environment {
 	account, ok := c.carriers[name]
 	if !ok {
 		return ""
 	}
-	if conn, ok := account.carrier.(connector.Account); ok {
-		if d := conn.Declared(); d != nil && d.Sandbox {
-			return carrierkind.InSandbox
-		}
-	}
 	return account.environment()
 }
 
-// IsProduction reports whether the named account's entry allows it to charge real money: it is neither in the
+// IsProduction reports whether the named account may charge real money: it is neither in the
 // carrier's test environment nor served from this machine, as the simulator is. A connector on this machine counts as
 // production, because the carrier behind it is elsewhere.
 func (c *Catalog) IsProduction(name string) bool { return c.carriers[name].isProduction() }
@@ -57,11 +51,26 @@ func (c *Catalog) Invents(name string) bool {
 	return kind.Sandbox.Stateless && err == nil && slices.Contains(kind.Sandbox.Hosts, u.Hostname())
 }
 
+// Registered returns the catalog of a process that has registered its accounts. ids is as for [Catalog.WithIDs], and environments
+// holds the recorded environment of each id.
+func (c *Catalog) Registered(ids map[string]string, environments map[string]carrierkind.Environment) (*Catalog, error) {
+	bound, err := c.WithIDs(ids)
+	if err != nil {
+		return nil, err
+	}
+	for _, account := range bound.carriers {
+		if conn, ok := account.carrier.(connector.Account); ok {
+			conn.Bind(environments[account.entry.ID])
+		}
+	}
+	return bound, bound.markSimulators()
+}
+
 // markSimulators makes the simulator sell test labels if the file also has a production account.
 func (c *Catalog) markSimulators() (err error) {
 	for name, account := range c.carriers {
-		if account.entry.Kind == carrierkind.Simulator && c.IsTestAmongReal(name) {
-			account.entry.testLabels = true
+		if account.entry.Kind == carrierkind.Simulator && account.entry.testLabels != c.IsTestAmongReal(name) {
+			account.entry.testLabels = !account.entry.testLabels
 			if account.carrier, err = account.entry.adapter(); err != nil {
 				return err
 			}
@@ -71,7 +80,7 @@ func (c *Catalog) markSimulators() (err error) {
 	return nil
 }
 
-// environment depends only on the entry and its secret.
+// environment counts a connector as production until it is known to be a sandbox.
 func (l listed) environment() carrierkind.Environment {
 	sandboxer, ok := l.carrier.(carrier.Sandboxer)
 	u, err := url.Parse(l.baseURL)

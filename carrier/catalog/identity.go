@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"waybill/carrier/carrierkind"
+	"waybill/carrier/connector"
 	"waybill/internal/egress"
 )
 
@@ -32,10 +33,11 @@ type Identity struct {
 	// Settings is a hash of all settings except the name, the id, the secrets and the network settings.
 	Settings string
 
+	// Environment is empty for a connector that has not responded, unless its entry says that it is a sandbox.
 	Environment carrierkind.Environment
 
-	// KeySelects is true if another secret alone would move the account into or out of its sandbox.
-	KeySelects bool
+	// MayCross is true if the account can enter or leave its sandbox with the same Settings, through its secret or its connector.
+	MayCross bool
 
 	// Clues holds the fingerprints and hashes of settings that the entry would have in a known environment.
 	Clues map[string]carrierkind.Environment
@@ -82,6 +84,9 @@ func (c *Catalog) WithIDs(ids map[string]string) (*Catalog, error) {
 			if account.carrier, err = account.entry.adapter(); err != nil {
 				return nil, fmt.Errorf("account %s: %w", name, err)
 			}
+			if loaded, ok := c.carriers[name].carrier.(connector.Account); ok {
+				account.carrier.(connector.Account).Adopt(loaded.Declared())
+			}
 		}
 		bound.carriers[name], byID[account.entry.ID] = account, account
 	}
@@ -99,7 +104,11 @@ func (l listed) identity() Identity {
 	kind, _ := carrierkind.Named(e.Kind)
 	id := Identity{
 		Name: e.Name, ID: e.ID, Kind: e.Kind, Number: e.Account,
-		Environment: l.environment(), KeySelects: kind.Sandbox.KeyPrefix != "" && !e.Sandbox, Clues: e.clues(),
+		Environment: l.environment(), Clues: e.clues(),
+		MayCross: !e.Sandbox && (kind.Sandbox.KeyPrefix != "" || e.Kind == carrierkind.Connector),
+	}
+	if connector.Undeclared(l.carrier) && l.isProduction() {
+		id.Environment = ""
 	}
 	id.Fingerprint, id.Settings = e.hashes()
 	return id

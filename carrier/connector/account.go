@@ -6,6 +6,7 @@ import (
 	"context"
 
 	"waybill/carrier"
+	"waybill/carrier/carrierkind"
 )
 
 // Account is a carrier account behind a connector. It implements every optional interface of package carrier that the
@@ -22,7 +23,11 @@ type Account interface {
 	// Adopt starts to use a declaration that was received earlier, or by another process.
 	Adopt(d *Declaration)
 
-	// Mismatch returns an error if the account's configuration relies on something that the declaration in use does not
+	// Bind ties the account to the environment that is recorded for its id. A declaration of the other environment is then a
+	// mismatch. So is any declaration while the environment is empty, which means that it has not been recorded yet.
+	Bind(recorded carrierkind.Environment)
+
+	// Mismatch returns an error if the account's configuration or id relies on something that the declaration in use does not
 	// promise. The account then buys nothing.
 	Mismatch() error
 

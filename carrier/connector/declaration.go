@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"waybill/carrier"
+	"waybill/carrier/carrierkind"
 )
 
 const (
@@ -47,6 +48,14 @@ type Declaration struct {
 
 	// Ignored names the fields and values that this release does not know. They are either misspelled or from a later release.
 	Ignored []string `json:"-"`
+}
+
+// Environment returns the environment that the connector declares.
+func (d *Declaration) Environment() carrierkind.Environment {
+	if d.Sandbox {
+		return carrierkind.InSandbox
+	}
+	return carrierkind.InProduction
 }
 
 // Limits are the limits of a [Declaration].

@@ -2,6 +2,7 @@ package fleet
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,24 +13,23 @@ import (
 	"github.com/jackc/pgx/v5/pgxpool"
 	"go.uber.org/zap"
 
+	"waybill/carrier/catalog"
 	"waybill/carrier/connector"
 	"waybill/internal/loop"
 	"waybill/internal/monitor"
+	"waybill/storage/accountid"
 )
 
 const (
 	// declareEvery is the time between two requests for a declaration. After a failure it is redeclareEvery.
 	declareEvery   = 30 * time.Second
 	redeclareEvery = 2 * time.Second
-
-	// declareWait bounds how long connectors that do not respond delay the start of a process.
-	declareWait = 2 * time.Second
 )
 
 // follower keeps one account's declaration current, and shares it with the other processes through the database.
 type follower struct {
 	account     connector.Account
-	name        string
+	name, id    string
 	fingerprint string
 	db          *pgxpool.Pool
 	logger      *zap.Logger
@@ -37,15 +37,38 @@ type follower struct {
 	healthy     *monitor.Gauge
 
 	seen []byte // the declaration that was last logged
+
+	// recorded is true once the environment of the account's id is known.
+	recorded bool
 }
 
-// followConnectors starts a follower for each account of kind http, and waits briefly for their first requests.
-func (m *Member) followConnectors(ctx context.Context) {
+// RequestDeclarations asks the catalog's connectors for their declarations, which say whether they are sandboxes. It returns the
+// errors by account name. The account of a connector that does not respond keeps its id and its recorded environment.
+//
+// Each request gets its full timeout, because otherwise no restart would give a slow connector its new id.
+func RequestDeclarations(ctx context.Context, carriers *catalog.Catalog) map[string]error {
+	failures := map[string]error{}
+	var mu sync.Mutex
+	var requests sync.WaitGroup
+	for _, name := range carriers.Names() {
+		c, _ := carriers.Carrier(name)
+		if account, ok := c.(connector.Account); ok {
+			requests.Go(func() {
+				_, err := account.Refresh(ctx)
+				mu.Lock()
+				defer mu.Unlock()
+				failures[name] = err
+			})
+		}
+	}
+	requests.Wait()
+	return failures
+}
+
+// followConnectors starts a follower for each account of kind http. failures is the result of [RequestDeclarations].
+func (m *Member) followConnectors(ctx context.Context, failures map[string]error) {
 	healthy := monitor.NewGauge(m.cfg.Registry, "waybill_connector_healthy",
 		"1 if the account's connector returned a valid declaration that fits carriers.yaml when it was last asked, and otherwise 0.", "carrier")
-	first, cancel := context.WithTimeout(ctx, declareWait)
-	defer cancel()
-	var started sync.WaitGroup
 	for _, id := range m.Carriers.Identities() {
 		c, _ := m.Carriers.Carrier(id.Name)
 		account, ok := c.(connector.Account)
@@ -54,33 +77,35 @@ func (m *Member) followConnectors(ctx context.Context) {
 		}
 		logger := m.cfg.Logger.With(zap.String("carrier", id.Name))
 		f := &follower{
-			account: account, name: id.Name, fingerprint: id.Fingerprint, db: m.cfg.DB, logger: logger, healthy: healthy,
-			status: monitor.NewLog(logger, "the connector's declaration cannot be confirmed; trying again", "the connector is healthy again"),
+			account: account, name: id.Name, id: id.ID, fingerprint: id.Fingerprint, db: m.cfg.DB, logger: logger, healthy: healthy,
+			recorded: m.Plan.Environments[id.ID] != "",
+			status:   monitor.NewLog(logger, "the connector's declaration cannot be confirmed; trying again", "the connector is healthy again"),
 		}
-		started.Add(1)
+		wait := f.update(ctx, failures[id.Name])
 		m.running.Go(func() {
-			wait := f.update(ctx, first)
-			started.Done()
 			for loop.Sleep(ctx, wait) == nil {
-				wait = f.update(ctx, ctx)
+				_, err := account.Refresh(ctx)
+				wait = f.update(ctx, err)
 			}
 		})
 	}
-	started.Wait()
 }
 
-// update asks the connector under the context asking, or else the database. It returns the time until the next update.
-func (f *follower) update(ctx, asking context.Context) time.Duration {
-	d, err := f.account.Refresh(asking)
+// update follows a request for the declaration, whose error is err. It stores the declaration, or after an error loads the stored
+// one. It returns the time until the next request.
+func (f *follower) update(ctx context.Context, err error) time.Duration {
 	ctx, cancel := context.WithTimeout(ctx, beatEvery)
 	defer cancel()
 	var dbErr error
 	if err == nil {
+		d := f.account.Declared()
 		f.logChange(d)
-		dbErr, err = f.store(ctx, d), f.account.Mismatch()
+		dbErr = f.store(ctx, d)
 	} else {
 		dbErr = f.load(ctx)
 	}
+	dbErr = errors.Join(dbErr, f.record(ctx))
+	err = cmp.Or(err, f.account.Mismatch())
 	if errors.Is(ctx.Err(), context.Canceled) {
 		return declareEvery // The process is stopping.
 	}
@@ -99,6 +124,21 @@ func (f *follower) logChange(d *connector.Declaration) {
 		f.logger.Info("using the connector's declaration", zap.String("class", string(d.Class)), zap.Strings("services", d.Services),
 			zap.Any("operations", d.Operations), zap.Any("options", d.Options), zap.Strings("ignored", d.Ignored))
 	}
+}
+
+// record makes the first declaration of a connector that was down at the start decide the account's environment.
+func (f *follower) record(ctx context.Context) error {
+	d := f.account.Declared()
+	if f.recorded || d == nil {
+		return nil
+	}
+	environment, err := accountid.RecordEnvironment(ctx, f.db, f.id, d.Environment())
+	if err != nil {
+		return err
+	}
+	f.account.Bind(environment)
+	f.recorded = true
+	return nil
 }
 
 // store writes nothing if the stored declaration is the same.

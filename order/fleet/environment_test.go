@@ -13,12 +13,13 @@ import (
 	"waybill/test/testfile"
 )
 
-// register starts the account "a" with the given fields, and returns its id. A secret is the name of its variable. No carrier is asked.
+// register starts the account "a" with the given fields, and returns its id. A secret is the name of its variable.
 func register(t *testing.T, db *pgxpool.Pool, fields string) string {
 	t.Helper()
 	path := testfile.Temp(t, "carriers.yaml", `carriers: [{name: a, `+fields+`}]`)
 	carriers, err := catalog.Load(path, func(name string) string { return name })
 	require.NoError(t, err)
+	RequestDeclarations(t.Context(), carriers)
 	plan, err := accountid.Register(t.Context(), db, AccountsOf(carriers), "test")
 	require.NoError(t, err)
 	return plan.IDs["a"]
@@ -30,13 +31,23 @@ func forget(t *testing.T, db *pgxpool.Pool) {
 	testdb.Exec(t, db, `UPDATE account_names SET environment = DEFAULT, configured = DEFAULT`)
 }
 
+// sell stores the nth label of the account "a". Each has another caller.
+func sell(t *testing.T, db *pgxpool.Pool, n int, test bool) {
+	t.Helper()
+	testdb.Exec(t, db, `SET LOCAL session_replication_role = replica; -- Skips foreign keys.
+		`+testdb.InsertLabels(testdb.UnstoredIntents(fmt.Sprintf(`generate_series(%d, %[1]d)`, n+1)), testdb.Columns{
+		"carrier": "'a'", "caller_id": fmt.Sprintf("'caller-%d'", n), "test_mode": fmt.Sprint(test), "bought_at": "clock_timestamp()",
+	}))
+}
+
 func TestASandboxIsAnotherAccount(t *testing.T) {
 	t.Parallel()
+	live := startConnector(t, inProduction)
 	for kind, tt := range map[string]struct{ fields, testKey string }{
 		"easypost":   {"account: A", "EZTK1"},
 		"easyship":   {"account: A, options: {services: {ground: c3e97b11-2842-44f1-84d1-afaa6b3f0a7c}}", "sand_1"},
 		"fedex":      {"account: 012345670, options: {client_id: id}", "KEY"},
-		"http":       {"account: A, base_url: 'http://127.0.0.1:1'", "KEY"},
+		"http":       {"account: A, base_url: '" + live.url + "'", "KEY"},
 		"shipengine": {"account: A, options: {carrier_id: se-1}", "TEST_1"},
 		"ups":        {"account: A12345, options: {client_id: id}", "KEY"},
 		"usps":       {"account: 1000405525, options: {client_id: id, crid: 12345678, mid: 012345, manifest_mid: 012345}", "KEY"},
@@ -74,7 +85,7 @@ func TestTheLatestLabelShowsTheEnvironmentBeforeTheUpgrade(t *testing.T) {
 	)
 	for name, tt := range map[string]struct {
 		before, after string
-		labels        []bool // Their test_mode, oldest first. Each has another caller.
+		labels        []bool // Their test_mode, oldest first.
 		restarted     bool   // A process of 0.8.0 has started after the last label.
 		want          string
 	}{
@@ -84,7 +95,10 @@ func TestTheLatestLabelShowsTheEnvironmentBeforeTheUpgrade(t *testing.T) {
 		"StaysInTheSandbox":     {testKey, testKey + ", sandbox: true", []bool{true}, false, "a"},
 		"HadLeftAndSold":        {realKey, realKey + edit, []bool{true, false}, false, "a"},
 		"HadEnteredAndSold":     {testKey, testKey + edit, []bool{false, true}, false, "a"},
-		"HadLeftAndSoldNothing": {realKey, realKey, []bool{true}, true, "a"},
+		"KeyLeavesAfterRestart": {testKey, realKey, []bool{true}, true, "a-2"},
+		"KeyEntersAfterRestart": {realKey, testKey, []bool{false}, true, "a-2"},
+		"KeepsItsTestKey":       {testKey, testKey, []bool{true}, true, "a"},
+		"KeepsItsRealKey":       {realKey, realKey, []bool{false}, true, "a"},
 		"NothingTells":          {realKey, realKey + edit, nil, false, "a"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -92,10 +106,7 @@ func TestTheLatestLabelShowsTheEnvironmentBeforeTheUpgrade(t *testing.T) {
 			db := testdb.New(t)
 			register(t, db, tt.before)
 			for i, test := range tt.labels {
-				testdb.Exec(t, db, `SET LOCAL session_replication_role = replica; -- Skips foreign keys.
-					`+testdb.InsertLabels(testdb.UnstoredIntents(fmt.Sprintf(`generate_series(%d, %[1]d)`, i+1)), testdb.Columns{
-					"carrier": "'a'", "caller_id": fmt.Sprintf("'caller-%d'", i), "test_mode": fmt.Sprint(test), "bought_at": "clock_timestamp()",
-				}))
+				sell(t, db, i, test)
 			}
 			if tt.restarted {
 				register(t, db, tt.before)
@@ -103,16 +114,5 @@ func TestTheLatestLabelShowsTheEnvironmentBeforeTheUpgrade(t *testing.T) {
 			forget(t, db)
 			require.Equal(t, tt.want, register(t, db, tt.after))
 		})
-	}
-}
-
-func TestAConnectorThatDeclaresASandboxSellsNoRealLabels(t *testing.T) {
-	t.Parallel()
-	db := testdb.New(t)
-	register(t, db, "kind: http, account: A, base_url: 'http://127.0.0.1:1', secret_env: KEY")
-	for declaration, want := range map[string]bool{`{"sandbox": true}`: false, `{"sandbox":false}`: true, `{}`: true} {
-		testdb.Exec(t, db, `DELETE FROM connector_declarations`)
-		testdb.Exec(t, db, `INSERT INTO connector_declarations SELECT fingerprint, $1 FROM account_names`, []byte(declaration))
-		require.Equal(t, want, testdb.Value[bool](t, db, `SELECT sells_real_labels()`), declaration)
 	}
 }

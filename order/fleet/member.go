@@ -69,13 +69,14 @@ type Member struct {
 func Join(ctx context.Context, cfg Config) (*Member, error) {
 	host, _ := os.Hostname() // It is only displayed.
 	host = carrier.Sanitise(host)
+	failures := RequestDeclarations(ctx, cfg.Carriers)
 	plan, err := accountid.Register(ctx, cfg.DB, AccountsOf(cfg.Carriers), "waybill "+cfg.Program+" on "+host)
 	if err != nil {
 		return nil, err
 	}
 	logPlan(cfg.Logger, plan)
 	m := &Member{Plan: plan, cfg: cfg, id: uuid.New()}
-	if m.Carriers, err = cfg.Carriers.WithIDs(plan.IDs); err != nil {
+	if m.Carriers, err = cfg.Carriers.Registered(plan.IDs, plan.Environments); err != nil {
 		return nil, err
 	}
 	m.self = Configured(m.Carriers)
@@ -90,7 +91,7 @@ func Join(ctx context.Context, cfg Config) (*Member, error) {
 	}
 	ctx, m.stop = context.WithCancel(context.WithoutCancel(ctx))
 	m.running.Go(func() { m.run(ctx) })
-	m.followConnectors(ctx)
+	m.followConnectors(ctx, failures)
 	return m, nil
 }
 

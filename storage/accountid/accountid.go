@@ -43,8 +43,8 @@ type Record struct {
 	// Configured is true if the process that started last has the account.
 	Configured bool
 
-	// lastSale is set only by [History.loadSales].
-	lastSale *sale
+	// evidence is set only by [History.loadEvidence].
+	evidence carrierkind.Environment
 }
 
 // History is all records: first the current ones, and within each group the most recently used.

@@ -1,6 +1,7 @@
 package accountid
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier/carrierkind"
+	"waybill/carrier/connector"
 )
 
 // ErrCrossing means that the file gives a test account the id of a real one, or the reverse.
@@ -24,35 +26,22 @@ type Crossing struct {
 	From, To     carrierkind.Environment
 }
 
-// sale is the latest label that a carrier has returned for an account.
-type sale struct {
-	test bool
-
-	// sinceStart is true if it was bought after the last start of a process, and so under the recorded settings and secret.
-	sinceStart bool
-}
-
 // environmentFor returns the environment of a current record that may be an earlier state of the account, or "" if nothing tells.
-// Releases up to 0.8.0 recorded none, so it is then inferred from the record's hashes and the latest label.
+// Releases up to 0.8.0 recorded none, so it is then inferred from the record's hashes and its evidence.
 func (r Record) environmentFor(a Account) carrierkind.Environment {
-	unchanged := r.Settings == a.Settings
 	switch {
 	case r.Environment != "" || !r.Latest:
 		return r.Environment
 	case r.Kind == carrierkind.Simulator:
 		return carrierkind.InSimulator
-	case unchanged && (!a.KeySelects || r.lastSale == nil || !r.lastSale.sinceStart):
+	case r.Settings == a.Settings && !a.MayCross:
 		return a.Environment
 	case a.Clues[r.Settings] != "":
 		return a.Clues[r.Settings]
 	case a.Clues[r.Fingerprint] != "" && r.Fingerprint != a.Fingerprint:
 		return a.Clues[r.Fingerprint]
-	case r.lastSale == nil:
-		return ""
-	case r.lastSale.test:
-		return carrierkind.InSandbox
 	}
-	return carrierkind.InProduction
+	return r.evidence
 }
 
 // crosses reports whether the account must not continue the id, because only one of the two sells real labels.
@@ -64,7 +53,8 @@ func (h History) crosses(a Account, id string) bool {
 func (h History) planCrossings(p *Plan, accounts []Account) {
 	p.Environments = map[string]carrierkind.Environment{}
 	for _, a := range accounts {
-		p.Environments[p.IDs[a.Name]] = a.Environment
+		id := p.IDs[a.Name]
+		p.Environments[id] = cmp.Or(a.Environment, h.latest(id).environmentFor(a))
 	}
 	for _, r := range h {
 		if _, inFile := p.Environments[r.ID]; inFile || !r.Latest {
@@ -92,12 +82,28 @@ func (p Plan) Apart(id string) []string {
 // Environment returns an account's recorded environment, or "".
 func (h History) Environment(id string) carrierkind.Environment { return h.latest(id).Environment }
 
-// loadSales finds the latest label of each current record that has no environment. A label that a person has entered says nothing.
-func (h History) loadSales(ctx context.Context, db Querier) error {
+// RecordEnvironment records the environment of an account that was registered without one. It returns the recorded environment,
+// which differs if another process has recorded one first.
+func RecordEnvironment(ctx context.Context, db Querier, id string, e carrierkind.Environment) (carrierkind.Environment, error) {
+	rows, _ := db.Query(ctx, `
+		UPDATE account_names SET environment = coalesce(nullif(environment, ''), $2) WHERE carrier = $1 AND latest RETURNING environment`, id, e)
+	recorded, err := pgx.CollectOneRow(rows, pgx.RowTo[carrierkind.Environment])
+	if err != nil {
+		return "", fmt.Errorf("recording the environment of account %s: %w", id, err)
+	}
+	return recorded, nil
+}
+
+// loadEvidence infers the environment of each current record that has none from the account's latest label, or else from its
+// connector's stored declaration. A label that a person has entered says nothing.
+//
+// The label decides however old it is. If the account has crossed since, it gets a new id needlessly, but an order that waits
+// visibly costs less than one that is bought by mistake.
+func (h History) loadEvidence(ctx context.Context, db Querier) error {
 	// A loose index scan: two probes for each of an account's callers.
 	rows, _ := db.Query(ctx, `
-		SELECT n.carrier, l.test_mode, l.bought_at > n.named_at
-		FROM account_names AS n, LATERAL (
+		SELECT n.carrier, l.test_mode, d.declaration
+		FROM account_names AS n LEFT JOIN connector_declarations AS d USING (fingerprint) LEFT JOIN LATERAL (
 			WITH RECURSIVE callers (id) AS (
 				SELECT min(caller_id COLLATE "POSIX") FROM labels WHERE carrier COLLATE "POSIX" = n.carrier
 				UNION ALL
@@ -110,19 +116,27 @@ func (h History) loadSales(ctx context.Context, db Querier) error {
 				ORDER BY bought_at DESC LIMIT 1
 			) AS own
 			ORDER BY bought_at DESC LIMIT 1
-		) AS l
+		) AS l ON true
 		WHERE n.latest AND n.environment = ''`)
 	var id string
-	var s sale
-	sales := map[string]*sale{}
-	if _, err := pgx.ForEachRow(rows, []any{&id, &s.test, &s.sinceStart}, func() error {
-		sales[id] = new(s)
+	var testLabel *bool
+	var declaration []byte
+	evidence := map[string]carrierkind.Environment{}
+	if _, err := pgx.ForEachRow(rows, []any{&id, &testLabel, &declaration}, func() error {
+		switch d, err := connector.Parse(declaration); {
+		case testLabel != nil && *testLabel:
+			evidence[id] = carrierkind.InSandbox
+		case testLabel != nil:
+			evidence[id] = carrierkind.InProduction
+		case err == nil:
+			evidence[id] = d.Environment()
+		}
 		return nil
 	}); err != nil {
 		return fmt.Errorf("reading the latest labels of the carrier accounts: %w", err)
 	}
 	for i := range h {
-		h[i].lastSale = sales[h[i].ID]
+		h[i].evidence = evidence[h[i].ID]
 	}
 	return nil
 }

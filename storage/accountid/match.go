@@ -1,6 +1,7 @@
 package accountid
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -14,7 +15,7 @@ type Account struct {
 	Name, ID, Kind, Number, Fingerprint, Settings string
 
 	Environment carrierkind.Environment
-	KeySelects  bool
+	MayCross    bool
 	Clues       map[string]carrierkind.Environment
 }
 
@@ -91,11 +92,13 @@ func (m *matcher) assign(a Account, id string) {
 	m.open = slices.DeleteFunc(m.open, func(other Account) bool { return other.Name == a.Name })
 }
 
-// candidates returns the free ids that fit an account, in the order of the history.
+// candidates returns the free ids that fit an account, in the order of the history. An account whose environment is unknown
+// is assumed to be in that of its first candidate, which is the one that was used last.
 func (m *matcher) candidates(a Account, fits rule) (ids []string) {
 	for _, r := range m.history {
 		if !m.taken[r.ID] && fits(a, r) && !m.history.crosses(a, r.ID) {
 			ids = append(ids, r.ID)
+			a.Environment = cmp.Or(a.Environment, m.history.latest(r.ID).Environment)
 		}
 	}
 	return ids

@@ -136,7 +136,7 @@ func TestChangesAreAuditedOnce(t *testing.T) {
 	entries := testdb.Column[string](t, db, `SELECT concat_ws(' ', action, subject, reason) FROM audit_log ORDER BY entry_id`)
 	require.Equal(t, []string{
 		"account.rename a renamed from a to b in carriers.yaml", "account.change a base_url or account changed in carriers.yaml",
-		"account.change a changed from sandbox to production in carriers.yaml, so b is now the account with the id b",
+		"account.change a changed from sandbox to production, so b is now the account with the id b",
 	}, entries)
 }
 

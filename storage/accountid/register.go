@@ -46,7 +46,7 @@ func Preview(ctx context.Context, db Querier, accounts []Account) (Plan, error) 
 	if err != nil {
 		return Plan{}, err
 	}
-	if err := h.loadSales(ctx, db); err != nil {
+	if err := h.loadEvidence(ctx, db); err != nil {
 		return Plan{}, err
 	}
 	// A loose index scan: one probe per account.
@@ -119,7 +119,7 @@ func Register(ctx context.Context, db *pgxpool.Pool, accounts []Account, actor s
 				VALUES ($1, $2, $3, $4, $5, $6, true, true)
 				ON CONFLICT (carrier, name, fingerprint) DO UPDATE
 				SET settings = $5, environment = $6, named_at = clock_timestamp(), latest = true, configured = true`,
-				p.IDs[a.Name], a.Name, a.Kind, a.Fingerprint, a.Settings, a.Environment)
+				p.IDs[a.Name], a.Name, a.Kind, a.Fingerprint, a.Settings, p.Environments[p.IDs[a.Name]])
 		}
 		const record = audit.Insert + `VALUES ($1, $2, $3, $4)`
 		for _, r := range p.Renames {
@@ -131,7 +131,7 @@ func Register(ctx context.Context, db *pgxpool.Pool, accounts []Account, actor s
 		for _, c := range p.Crossings {
 			batch.Queue(`UPDATE account_names SET environment = $2 WHERE carrier = $1 AND latest`, c.FromID, c.From)
 			batch.Queue(record, actor, audit.ChangeAccount, c.FromID,
-				fmt.Sprintf("changed from %s to %s in carriers.yaml, so %s is now the account with the id %s", c.From, c.To, c.Name, c.ToID))
+				fmt.Sprintf("changed from %s to %s, so %s is now the account with the id %s", c.From, c.To, c.Name, c.ToID))
 		}
 		return tx.SendBatch(ctx, batch).Close()
 	})

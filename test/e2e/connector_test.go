@@ -132,3 +132,30 @@ func TestConnectorChangesItsDeclarationDuringACall(t *testing.T) {
 	}
 	require.Equal(t, "201", s.postOnce(connectorOrder(1, "")).said())
 }
+
+func TestAConnectorLeavesItsSandbox(t *testing.T) {
+	t.Parallel()
+	const declaration = `{"protocol_version": 1, "services": ["ground"], "label_formats": ["pdf"], "operations": ["void"], "sandbox": %t}`
+	var u unreliableConnector
+	u.declares.Store(new(fmt.Sprintf(declaration, true)))
+	own := startCarrier(t, simulator.Faults{}, hooks{around: u.around})
+	s := newStack(t, own, settings{carriers: writeEntries(t, "own", fmt.Sprintf("{name: own, kind: http, base_url: %q, account: OWN-1}", own.url))})
+	api, worker := s.startAPI(), s.startWorker()
+	first := s.postOnce(connectorOrder(1, ""), "Prefer", "wait=30")
+	require.True(t, gjson.GetBytes(first.body, "test").Bool(), "%s", first.body)
+
+	u.declares.Store(new(fmt.Sprintf(declaration, false)))
+	require.Equal(t, "202", s.postOnce(connectorOrder(2, "")).said())
+	s.awaitCount(1, `SELECT count(*) FROM carrier_accounts WHERE fault_code = 'connector_mismatch'`)
+	s.awaitCount(1, `SELECT least(count(*), 1) FROM carrier_calls WHERE carrier_message LIKE '%restart Waybill%change the connector back%'`)
+
+	api.terminate()
+	worker.terminate()
+	s.startAPI()
+	s.startWorker()
+	require.Equal(t, "201", s.postOnce(connectorOrder(3, ""), "Prefer", "wait=30").said())
+	require.Equal(t, "409 parcel_already_labelled", s.postOnce(connectorOrder(1, "")).said())
+	require.Equal(t, 1, s.count(`SELECT count(*) FROM labels WHERE carrier = 'own-2' AND NOT test_mode`))
+	require.Equal(t, 1, s.count(`SELECT count(*) FROM label_intents WHERE carrier = 'own' AND finished_at IS NULL`))
+	require.Len(t, own.charges(), 2)
+}

@@ -12,13 +12,15 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"waybill/carrier"
+	"waybill/carrier/carrierkind"
 	"waybill/carrier/connector"
 	"waybill/carrier/internal/carrierhttp"
 )
 
 // The codes of purchases that a Connector does not send.
 const (
-	// CodeMismatch holds the account, because its declaration is invalid or promises less than its configuration relies on.
+	// CodeMismatch holds the account, because its declaration is invalid, promises less than its configuration relies on,
+	// or has left or entered its sandbox.
 	CodeMismatch = "connector_mismatch"
 
 	// CodeNoLongerOffered rejects an order that was accepted under an earlier declaration.
@@ -34,6 +36,9 @@ type Connector struct {
 
 	declared   *atomic.Pointer[connector.Declaration]
 	confirming singleflight.Group
+
+	// recorded is set by Bind. It stays nil in commands that use no database.
+	recorded atomic.Pointer[carrierkind.Environment]
 }
 
 var _ interface {
@@ -53,9 +58,6 @@ func NewConnector(cfg Config) (c *Connector, err error) {
 	}
 	return c, nil
 }
-
-// Sandbox implements [carrier.Sandboxer]. An account that is configured as a sandbox buys only while the connector agrees.
-func (c *Connector) Sandbox() bool { return c.cfg.Sandbox }
 
 // Check implements [carrier.Carrier].
 func (c *Connector) Check(s carrier.Shipment) []carrier.FieldError {

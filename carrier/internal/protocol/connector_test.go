@@ -15,6 +15,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
+	"waybill/carrier/carrierkind"
 	"waybill/carrier/carriertest"
 	"waybill/carrier/connector"
 	"waybill/carrier/internal/protocol"
@@ -350,17 +351,41 @@ func TestBrokenPromiseHoldsTheAccount(t *testing.T) {
 	}
 }
 
-func TestSandboxThatGoesLiveIsNoticedAtOnce(t *testing.T) {
+func TestAChangeOfEnvironmentIsNoticedAtOnce(t *testing.T) {
 	t.Parallel()
-	for _, configured := range []bool{true, false} {
-		s := newScripted(t, protocol.Config{Sandbox: configured}, `, "sandbox": true`)
-		s.declare(declarationText(""))
-		if r := s.Buy(t.Context(), plainPurchase()); configured {
+	for name, tt := range map[string]struct {
+		configured bool
+		recorded   carrierkind.Environment
+		want       string
+	}{
+		"ConfiguredSandbox": {true, carrierkind.InSandbox, "carriers.yaml says sandbox: true"},
+		"Sandbox":           {false, carrierkind.InSandbox, "this is a test account; restart Waybill"},
+		"Production":        {false, carrierkind.InProduction, "this is a production account; restart Waybill"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			ctx, sandbox := t.Context(), tt.recorded == carrierkind.InSandbox
+			fitting := fmt.Sprint(keyedFields, `, "sandbox": `, sandbox)
+			s := newScripted(t, protocol.Config{Capabilities: classes()[simulator.Keyed], Sandbox: tt.configured}, fitting)
+			s.Bind("")
+			early := s.Buy(ctx, plainPurchase())
+			require.Equal(t, carrier.NotBought, early.Outcome)
+			require.Empty(t, early.AccountFault, "waiting for the record does not hold the account")
+
+			s.Bind(tt.recorded)
+			s.declare(declarationText(fmt.Sprint(keyedFields, `, "sandbox": `, !sandbox)))
+			r := s.Buy(ctx, plainPurchase())
 			require.Equal(t, protocol.CodeMismatch, r.Code)
+			require.Contains(t, r.Message, tt.want)
+			_, err := s.Find(ctx, carrier.Query{Reference: "REF1"})
+			require.ErrorContains(t, err, tt.want)
+			require.Equal(t, carrier.VoidUnknown, s.Void(ctx, carrier.VoidRequest{LabelID: "L1"}).State)
 			require.Empty(t, s.received())
-		} else {
-			require.False(t, r.Label.Test)
-		}
+			require.Equal(t, sandbox, s.Sandbox())
+
+			s.declare(declarationText(fitting))
+			require.Equal(t, sandbox, s.Buy(ctx, plainPurchase()).Label.Test)
+		})
 	}
 }
 

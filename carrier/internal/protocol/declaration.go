@@ -86,15 +86,13 @@ func (c *Connector) mismatch(d *connector.Declaration) error {
 	if err := c.cfg.unmetBy(d); err != nil {
 		return unusableError{err}
 	}
-	return nil
+	return c.checkEnvironment(d)
 }
 
 // unmetBy returns the first thing that the configuration relies on and the declaration does not promise.
 func (cfg *Config) unmetBy(d *connector.Declaration) error {
 	key, lookup := cfg.Capabilities.Key, cfg.Capabilities.Lookup
 	switch {
-	case cfg.Sandbox && !d.Sandbox:
-		return errors.New("carriers.yaml says sandbox: true, but the connector does not declare that it is a sandbox")
 	case key != nil && d.Class != carrier.Keyed:
 		return fmt.Errorf("carriers.yaml says class keyed, but the connector declares class %s", d.Class)
 	case key != nil && d.KeyWindow() != 0 && (key.Window == 0 || key.Window > d.KeyWindow()):

@@ -11,12 +11,16 @@ import (
 	"waybill/carrier/internal/carrierhttp"
 )
 
-// require returns lacking if the connector does not declare the operation, and another error if that is not known.
+// require returns lacking if the connector does not declare the operation, and another error if that is not known. It also fails
+// if the connector has changed its environment, because the account's label ids may mean other labels there.
 func (c *Connector) require(ctx context.Context, op connector.Operation, lacking error) error {
-	if c.Declared().Offers(op) {
+	if d := c.Declared(); d.Offers(op) && c.checkEnvironment(d) == nil {
 		return nil
 	}
-	d, err := c.Refresh(ctx) // The operation may have been added since the last request.
+	d, err := c.Refresh(ctx) // The declaration may have changed since the last request.
+	if err == nil {
+		err = c.checkEnvironment(d)
+	}
 	if err == nil && !d.Offers(op) {
 		return lacking
 	}

@@ -351,7 +351,9 @@ components:
         sandbox:
           type: boolean
           default: false
-          description: True if purchases cost nothing. Waybill marks the labels as test labels.
+          description: |
+            True if purchases cost nothing. Waybill marks the labels as test labels. If the value changes, Waybill holds the account
+            until it restarts, and then treats the connector as another account, which does not buy the waiting orders.
         services: {type: array, minItems: 1, maxItems: 500, items: {$ref: "#/components/schemas/Service"}}
         ground_services:
           type: array
