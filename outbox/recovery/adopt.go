@@ -31,7 +31,8 @@ func adoptName(ctx context.Context, tx pgx.Tx, r Restore) (changed bool, _ error
 	var own query.Installation
 	var createdAt *time.Time
 	var adopted bool
-	if err := tx.QueryRow(ctx, `SELECT name, CASE WHEN named_at > $1 THEN named_at END, adopted FROM installation`,
+	// Waybill prints the times that it suggests in whole seconds.
+	if err := tx.QueryRow(ctx, `SELECT name, CASE WHEN date_trunc('second', named_at) > $1 THEN named_at END, adopted FROM installation`,
 		r.LostSince).Scan(&own, &createdAt, &adopted); err != nil {
 		return false, err
 	}

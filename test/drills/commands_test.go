@@ -128,7 +128,7 @@ func (h hosted) moveDocuments(s3 *seaweed.Server) {
 // recover stops the services, and begins and ends a recovery.
 func (h hosted) recover() {
 	h.Stop()
-	h.waybill(0, "recovery begin --lost-since="+time.Now().Add(-time.Minute).UTC().Format(time.RFC3339)+audited,
+	h.waybill(0, "recovery begin --lost-since="+time.Now().UTC().Format(time.RFC3339)+audited,
 		"recovery status", "recovery repeated --all"+audited, "recovery end"+audited)
 }
 

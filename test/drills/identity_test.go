@@ -95,7 +95,7 @@ func TestDrillsOfARecoveryWithoutABackup(t *testing.T) {
 	for name, tree := range map[string]string{"ThisBuild": stack.Current, "PreviousRelease": stack.PreviousTree(t)} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			sim, lostSince, o := stack.StartSimulator(t, stack.SimKind), time.Now().Format(time.RFC3339), stack.SimKind.Order(1)
+			sim, lostSince, o := stack.StartSimulator(t, stack.SimKind), time.Now().Add(-time.Hour).Format(time.RFC3339), stack.SimKind.Order(1)
 			lost := stack.New(t, testdb.Empty(t), tree, sim.CarriersFile)
 			lost.Restart(tree)
 			label := lost.Finish(o, http.StatusCreated)

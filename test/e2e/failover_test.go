@@ -143,6 +143,7 @@ func TestFailoverWithoutSynchronousStandby(t *testing.T) {
 	rig.Await(t, "the standby has heard of them", func() bool {
 		return r.countOn(r.standby, `SELECT count(*) FROM labels`) == orders
 	})
+	lostSince := time.Now()
 	r.configure(r.standby, `primary_conninfo = ''`)
 	r.awaitReplication(0, "async")
 
@@ -162,7 +163,7 @@ func TestFailoverWithoutSynchronousStandby(t *testing.T) {
 	require.NoError(t, s.submitAll(orders+1, 2*orders+1))
 	s.awaitCount(1, `SELECT count(*) FROM database_lineage WHERE lost_reason <> ''`)
 	require.Equal(t, orders, s.count(`SELECT count(*) FROM label_intents WHERE attempts = 0`))
-	s.operate("recovery", "begin", "--lost-since", time.Now().Add(-time.Hour).Format(time.RFC3339), "--actor", "ops", "--why", "failover")
+	s.operate("recovery", "begin", "--lost-since", lostSince.Format(time.RFC3339), "--actor", "ops", "--why", "failover")
 	s.awaitCount(2*orders, `SELECT count(*) FROM labels`)
 	requireLedger(s, s.intents())
 }
