@@ -1,51 +1,31 @@
 package easypost
 
 import (
+	"cmp"
 	"context"
 	"encoding/json/jsontext"
-	"encoding/json/v2"
 	"errors"
 	"fmt"
 	"net/http"
-	"net/url"
 	"slices"
-	"strconv"
-	"time"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
 )
 
-const (
-	// pageSize is the most that EasyPost gives [documented].
-	pageSize = 100
-
-	// maxPages bounds a look-up: whoever has bought more labels than this many pages hold is told
-	// that it cannot be answered, never that there is none.
-	maxPages = 200
-
-	// reach is how long before the shipment that we know of another one of its reference may have been
-	// made, if we are not told: as far back as EasyPost goes by itself.
-	reach = 31 * 24 * time.Hour
-
-	// slack is by how much our clock and EasyPost's may differ.
-	slack = time.Hour
-)
-
 // Find implements [carrier.Carrier]. An empty result counts as evidence that nothing was sold, so an unreadable shipment is
 // an error. So is a label with the reference from another carrier or carrier account.
 //
-// With a remote id, Find reads that shipment. If it is unsold, Find also asks by reference, because the id may be outdated
-// after a restore. A miss there proves nothing, since EasyPost returns only one shipment of a reference.
+// With a remote id, Find reads that shipment or order first. Unless it is sold, Find asks by reference, because the id may be
+// outdated after a restore. If EasyPost has nothing under the reference, nothing was sold.
 //
-// Only the list of purchases proves absence. It has no filter by reference, so Find reads all of it back to q.Since or,
-// without that, to a month before the known shipment. With neither, EasyPost's default applies, which its older
-// documentation gives as one month.
+// Otherwise EasyPost shows only one of the shipments with the reference, and only the list of purchases rules out the others.
+// The list has no filter by reference and allows five requests a second, so it is the last resort.
 func (a *Adapter) Find(ctx context.Context, q carrier.Query) ([]carrier.Label, error) {
 	if a.cfg.Capabilities.Lookup == nil {
 		return nil, carrier.ErrNoLookup
 	}
-	labels, err := a.findWithOrders(ctx, q)
+	labels, err := a.find(ctx, q)
 	if err != nil {
 		return nil, fmt.Errorf("looking up reference %s: %w", q.Reference, err)
 	}
@@ -55,72 +35,121 @@ func (a *Adapter) Find(ctx context.Context, q carrier.Query) ([]carrier.Label, e
 	return labels, nil
 }
 
+// retrieved is what EasyPost shows under an id or a reference.
+type retrieved struct {
+	exists    bool
+	createdAt string
+
+	// sold has the label, if there is one.
+	sold []carrier.Label
+}
+
 func (a *Adapter) find(ctx context.Context, q carrier.Query) ([]carrier.Label, error) {
+	prepared, err := a.retrievePrepared(ctx, q)
+	if err != nil {
+		return nil, err
+	}
+	if len(prepared.sold) > 0 {
+		return a.completeOrders(ctx, q, prepared.sold)
+	}
+	shown, err := a.retrieveByReference(ctx, q)
+	if err != nil || !shown.exists && !prepared.exists {
+		return nil, err
+	}
+	// The order's own live label stands even if the list is too long or fails. One page still reveals a recent duplicate.
+	stands := slices.ContainsFunc(shown.sold, func(l carrier.Label) bool { return !l.Voided && !carrier.OtherRecipient(l, q.Shipment) })
+	pages := maxPages
+	if stands {
+		pages = 1
+	}
+	listed, err := a.readList(ctx, q.Reference, listedFrom(q.Since, cmp.Or(prepared.createdAt, shown.createdAt)), pages)
+	if err != nil && (!stands || !errors.Is(err, errUnlisted)) {
+		return nil, err
+	}
+	return a.completeOrders(ctx, q, carrierhttp.Once(append(listed, shown.sold...)))
+}
+
+// retrievePrepared treats a 404 as an error, because the remote id shows that the shipment or order was created.
+func (a *Adapter) retrievePrepared(ctx context.Context, q carrier.Query) (retrieved, error) {
 	if q.RemoteID == "" {
-		return a.readList(ctx, q.Reference, listedFrom(q.Since, shipment{}))
+		return retrieved{}, nil
+	}
+	if id, ok := splitOrderID(q.RemoteID); ok {
+		o, err := a.getOrder(ctx, id)
+		if err != nil {
+			return retrieved{}, err
+		}
+		return a.retrievedOrder(q, o)
 	}
 	id, _, ok := splitRemoteID(q.RemoteID)
 	if !ok {
-		return nil, errors.New("the remote id is not a shipment and a rate of this carrier")
+		return retrieved{}, errors.New("the remote id is not a shipment and a rate of this carrier")
 	}
 	answer, err := a.client.Get(ctx, nil, "shipments", id)
 	if err != nil {
-		return nil, err
+		return retrieved{}, err
 	}
-	// A 404 is an error like any other: we know that this shipment was made.
 	s, err := readShipment(answer)
 	switch {
 	case err != nil:
-		return nil, err
+		return retrieved{}, err
 	case s.ID != id:
-		return nil, errors.New("carrier's response is another shipment")
-	case s.PostageLabel != nil:
-		return a.soldLabel(s)
+		return retrieved{}, errors.New("carrier's response is another shipment")
 	}
-	answer, err = a.client.Get(ctx, nil, "shipments", q.Reference)
-	if err != nil {
-		return nil, err
-	}
-	labels, err := a.readByReference(answer, q.Reference)
-	if err != nil || len(labels) > 0 {
-		return labels, err
-	}
-	return a.readList(ctx, q.Reference, listedFrom(q.Since, s))
+	return a.retrievedShipment(s)
 }
 
-// listedFrom is where the list must begin to show all shipments of an intent, by when its first purchase can have
-// begun and by one of them: the zero time if neither says.
-func listedFrom(since time.Time, known shipment) time.Time {
-	made, err := time.Parse(time.RFC3339, text(known.CreatedAt))
-	switch {
-	case err != nil && since.IsZero():
-		return time.Time{}
-	case err != nil:
-		return since.Add(-slack).UTC()
-	case since.IsZero():
-		return made.Add(-reach).UTC()
-	case made.Before(since):
-		return made.Add(-slack).UTC()
-	default:
-		return since.Add(-slack).UTC()
+// retrieveByReference asks for an order too if the purchase may have had several pieces, because no recording shows that
+// pieces keep their references.
+func (a *Adapter) retrieveByReference(ctx context.Context, q carrier.Query) (retrieved, error) {
+	answer, err := a.client.Get(ctx, nil, "shipments", q.Reference)
+	if err != nil {
+		return retrieved{}, err
 	}
+	shown, err := a.readByReference(answer, q.Reference)
+	if err != nil {
+		return retrieved{}, err
+	}
+	if onePiece := q.Shipment.Service != "" && q.Shipment.Pieces == nil; len(shown.sold) > 0 || onePiece {
+		shown.sold, err = a.completeOrders(ctx, q, shown.sold)
+		return shown, err
+	}
+	if answer, err = a.client.Get(ctx, nil, "orders", q.Reference); err != nil || notFound(answer) {
+		return shown, err
+	}
+	o, err := readOrder(answer)
+	if err != nil {
+		return retrieved{}, err
+	}
+	return a.retrievedOrder(q, o)
+}
+
+// notFound reports whether EasyPost itself, and not a proxy, says that it has no such object.
+func notFound(answer carrierhttp.Answer) bool {
+	return answer.Status == http.StatusNotFound && readComplaint(answer).Code == codeNotFound
 }
 
 // readByReference reads the one shipment that EasyPost shows of a reference, if it shows any.
-func (a *Adapter) readByReference(answer carrierhttp.Answer, reference string) ([]carrier.Label, error) {
-	if answer.Status == http.StatusNotFound && readComplaint(answer).Code != "" {
-		return nil, nil
+func (a *Adapter) readByReference(answer carrierhttp.Answer, reference string) (retrieved, error) {
+	if notFound(answer) {
+		return retrieved{}, nil
 	}
 	s, err := readShipment(answer)
 	switch {
 	case err != nil:
-		return nil, err
+		return retrieved{}, err
 	case s.Reference != reference:
-		return nil, errors.New("carrier's response is a shipment of another reference")
-	case s.PostageLabel == nil:
-		return nil, nil
+		return retrieved{}, errors.New("carrier's response is a shipment of another reference")
 	}
-	return a.soldLabel(s)
+	return a.retrievedShipment(s)
+}
+
+func (a *Adapter) retrievedShipment(s shipment) (r retrieved, err error) {
+	r = retrieved{exists: true, createdAt: text(s.CreatedAt)}
+	if s.PostageLabel != nil {
+		r.sold, err = a.soldLabel(s)
+	}
+	return r, err
 }
 
 func readShipment(answer carrierhttp.Answer) (shipment, error) {
@@ -139,7 +168,7 @@ func readShipment(answer carrierhttp.Answer) (shipment, error) {
 func (a *Adapter) soldLabel(s shipment) ([]carrier.Label, error) {
 	switch {
 	case orderPattern.MatchString(s.OrderID.Value):
-		return []carrier.Label{{ID: s.OrderID.Value}}, nil // findWithOrders reads the rest.
+		return []carrier.Label{{ID: s.OrderID.Value}}, nil // completeOrders reads the rest.
 	case !s.valid() || s.TrackingCode == "":
 		return nil, errors.New("carrier's response contains a label that is not complete")
 	case !a.ours(*s.SelectedRate):
@@ -151,102 +180,4 @@ func (a *Adapter) soldLabel(s shipment) ([]carrier.Label, error) {
 		return nil, carrierhttp.ErrForeignMoney
 	}
 	return []carrier.Label{label}, nil
-}
-
-// readList looks through all that was bought since from.
-func (a *Adapter) readList(ctx context.Context, reference string, from time.Time) ([]carrier.Label, error) {
-	labels := []carrier.Label{}
-	before := ""
-	for range maxPages {
-		page, err := a.list(ctx, from, before)
-		if err != nil {
-			return nil, err
-		}
-		for _, raw := range page.shipments {
-			found, err := a.readListed(raw, reference)
-			if err != nil {
-				return nil, err
-			}
-			labels = append(labels, found...)
-		}
-		if !page.more {
-			slices.Reverse(labels) // oldest first
-			return carrierhttp.Once(labels), nil
-		}
-		before = page.last
-	}
-	return nil, fmt.Errorf("the carrier lists more than %d labels: not all were seen", maxPages*pageSize)
-}
-
-// page is one answer of the list: newest first.
-type page struct {
-	shipments []jsontext.Value
-	last      string // the id of the oldest one, from which the next page goes on
-	more      bool
-}
-
-func (a *Adapter) list(ctx context.Context, from time.Time, before string) (page, error) {
-	query := url.Values{"purchased": {"true"}, "page_size": {strconv.Itoa(pageSize)}}
-	if !from.IsZero() {
-		query.Set("start_datetime", from.Format(time.RFC3339))
-	}
-	if before != "" {
-		query.Set("before_id", before)
-	}
-	answer, err := a.client.Get(ctx, query, "shipments")
-	if err != nil {
-		return page{}, err
-	}
-	return readPage(answer, before)
-}
-
-func readPage(answer carrierhttp.Answer, before string) (page, error) {
-	if answer.Status != http.StatusOK {
-		return page{}, answer.Err()
-	}
-	var list struct {
-		// Pointers, because an answer without the members is neither "none" nor "no more".
-		Shipments *[]jsontext.Value `json:"shipments"`
-		HasMore   *bool             `json:"has_more"`
-	}
-	if !answer.Decode(&list) || list.Shipments == nil || list.HasMore == nil {
-		return page{}, errors.New("carrier's response is not a list of shipments")
-	}
-	p := page{shipments: *list.Shipments, more: *list.HasMore}
-	if !p.more {
-		return p, nil
-	}
-	var last struct {
-		ID string `json:"id"`
-	}
-	if len(p.shipments) == 0 || json.Unmarshal(p.shipments[len(p.shipments)-1], &last) != nil ||
-		!shipmentPattern.MatchString(last.ID) || last.ID == before {
-		return page{}, errors.New("carrier's list does not say where it goes on")
-	}
-	p.last = last.ID
-	return p, nil
-}
-
-// readListed reads only the names of shipments of others: what else they hold is not our affair. One of ours
-// must say whether it is sold, as in [readShipment].
-func (a *Adapter) readListed(raw jsontext.Value, reference string) ([]carrier.Label, error) {
-	var name struct {
-		ID        string `json:"id"`
-		Reference string `json:"reference"`
-	}
-	if json.Unmarshal(raw, &name) != nil || !shipmentPattern.MatchString(name.ID) {
-		return nil, errors.New("carrier's list holds something else than shipments")
-	}
-	if name.Reference != reference {
-		return nil, nil
-	}
-	var members map[string]jsontext.Value
-	var s shipment
-	switch {
-	case json.Unmarshal(raw, &members) != nil, json.Unmarshal(raw, &s) != nil, members["postage_label"] == nil:
-		return nil, errors.New("carrier's list holds a shipment that cannot be read")
-	case s.PostageLabel == nil:
-		return nil, nil
-	}
-	return a.soldLabel(s)
 }

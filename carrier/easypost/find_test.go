@@ -1,9 +1,7 @@
 package easypost
 
 import (
-	"encoding/json/jsontext"
 	"fmt"
-	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -27,8 +25,6 @@ func talk(t *testing.T, answers map[string]string) (*Adapter, *[]string) {
 func TestFindByRemoteID(t *testing.T) {
 	t.Parallel()
 	const byID, byReference, bought = "GET /shipments/shp_1", "GET /shipments/REF1", "GET /shipments?page_size=100&purchased=true"
-	dated := strings.Replace(made, `"object"`, `"created_at": "2026-11-30T20:09:18Z", "object"`, 1)
-	const since = "GET /shipments?page_size=100&purchased=true&start_datetime=2026-10-30T20%3A09%3A18Z"
 	other := strings.Replace(sold, "shp_1", "shp_2", 1)
 	for name, tt := range map[string]struct {
 		answers map[string]string
@@ -40,9 +36,8 @@ func TestFindByRemoteID(t *testing.T) {
 		"NotSold":                  {map[string]string{byID: made, byReference: made, bought: list(false)}, []string{}, 3},
 		"NotSoldNorListed":         {map[string]string{byID: made, bought: list(false)}, []string{}, 3},
 		"AnotherOneIsListed":       {map[string]string{byID: made, byReference: made, bought: list(false, other)}, []string{"shp_2"}, 3},
-		"ListedSinceAMonthBefore":  {map[string]string{byID: dated, byReference: made, since: list(false, other)}, []string{"shp_2"}, 3},
 		"ListCannotBeRead":         {map[string]string{byID: made, byReference: made, bought: "status 429"}, nil, 3},
-		"AnotherOneIsSold":         {map[string]string{byID: made, byReference: other}, []string{"shp_2"}, 2},
+		"AnotherOneIsSold":         {map[string]string{byID: made, byReference: other}, []string{"shp_2"}, 3},
 		"AnotherUnsoldIsShown":     {map[string]string{byID: made, byReference: strings.Replace(made, "shp_1", "shp_2", 1), bought: list(false, other)}, []string{"shp_2"}, 3},
 		"ReferenceOfAnother":       {map[string]string{byID: made, byReference: strings.Replace(made, "REF1", "REF2", 1)}, nil, 2},
 		"ReferenceCannotBeAsked":   {map[string]string{byID: made, byReference: "status 500"}, nil, 2},
@@ -60,7 +55,7 @@ func TestFindByRemoteID(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			a, asked := talk(t, tt.answers)
-			found, err := a.Find(t.Context(), carrier.Query{Reference: "REF1", RemoteID: "shp_1,rate_1"})
+			found, err := a.Find(t.Context(), carrier.Query{Reference: "REF1", RemoteID: "shp_1,rate_1", Shipment: goodPurchase().Shipment})
 			require.Equal(t, tt.want == nil, err != nil, "%v", err)
 			ids := []string{}
 			for _, l := range found {
@@ -74,18 +69,55 @@ func TestFindByRemoteID(t *testing.T) {
 	}
 }
 
+// docs.easypost.com/docs/easypost-objects: a reference may replace an id, and selects any one of the objects that share it.
+func TestFindByReference(t *testing.T) {
+	t.Parallel()
+	const byReference, orders = "GET /shipments/REF1", "GET /orders/REF1"
+	const first, second = "GET /shipments?page_size=100&purchased=true", "GET /shipments?before_id=shp_8&page_size=100&purchased=true"
+	voided := strings.Replace(sold, `"refund_status": null`, `"refund_status": "refunded"`, 1)
+	foreign := strings.Replace(sold, `"object"`, `"to_address": {"name": "Someone Else"}, "object"`, 1)
+	more := list(true, `{"id": "shp_8"}`)
+	for name, tt := range map[string]struct {
+		answers map[string]string
+		want    []string // label ids; nil for an error
+		asked   int
+	}{
+		"Unused":               {map[string]string{}, []string{}, 2},
+		"NotFoundForOtherCode": {map[string]string{byReference: "status 404"}, nil, 1},
+		"OrdersFail":           {map[string]string{orders: "status 429"}, nil, 2},
+		"SoldAtABusyAccount":   {map[string]string{byReference: sold, first: more}, []string{"shp_1"}, 2},
+		"SoldAndListThrottled": {map[string]string{byReference: sold, first: "status 429"}, []string{"shp_1"}, 2},
+		"SoldTwice":            {map[string]string{byReference: sold, first: list(true, sold, numbered(sold, 8))}, []string{"shp_8", "shp_1"}, 2},
+		"SoldBesideUnreadable": {map[string]string{byReference: sold, first: list(false, `{"id": "shp_2", "reference": "REF1"}`)}, nil, 2},
+		"VoidedHidesLive":      {map[string]string{byReference: voided, first: more, second: list(false, numbered(sold, 2))}, []string{"shp_2", "shp_1"}, 3},
+		"VoidedAndListFails":   {map[string]string{byReference: voided, first: "status 429"}, nil, 2},
+		"ForeignAndListFails":  {map[string]string{byReference: foreign, first: "status 429"}, nil, 2},
+		"UnsoldAndListFails":   {map[string]string{byReference: made, first: "status 429"}, nil, 3},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			a, asked := talk(t, tt.answers)
+			found, err := a.Find(t.Context(), carrier.Query{Reference: "REF1", Shipment: carrier.Shipment{ShipTo: carrier.Address{Name: "Ada Jones"}}})
+			require.Equal(t, tt.want == nil, err != nil, "%v", err)
+			require.Len(t, found, len(tt.want))
+			for i, l := range found {
+				require.Equal(t, tt.want[i], l.ID)
+			}
+			require.Len(t, *asked, tt.asked)
+		})
+	}
+}
+
 // TestTheListBeginsWithTheFirstPurchase: a month of a busy account is too long to be read.
 func TestTheListBeginsWithTheFirstPurchase(t *testing.T) {
 	t.Parallel()
 	at := func(hour int) time.Time { return time.Date(2026, 11, 30, hour, 0, 0, 0, time.UTC) }
-	shipmentOf := func(made time.Time) shipment {
-		return shipment{CreatedAt: jsontext.Value(strconv.Quote(made.Format(time.RFC3339)))}
-	}
+	shipmentOf := func(made time.Time) string { return made.Format(time.RFC3339) }
 	require.Equal(t, at(11), listedFrom(at(12), shipmentOf(at(13))))
 	require.Equal(t, at(11), listedFrom(at(13), shipmentOf(at(12))), "their clock, or another's order")
-	require.Equal(t, at(11), listedFrom(at(12), shipment{}))
+	require.Equal(t, at(11), listedFrom(at(12), ""))
 	require.Equal(t, at(12).Add(-reach), listedFrom(time.Time{}, shipmentOf(at(12))))
-	require.Zero(t, listedFrom(time.Time{}, shipment{}))
+	require.Zero(t, listedFrom(time.Time{}, ""))
 }
 
 // TestFindAdoptsNoLabelOfAnotherAccount: it is there, and we cannot say who has paid for it.
@@ -182,6 +214,7 @@ func TestFindListed(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
+			tt.answers["GET /shipments/REF1"] = made
 			a, _ := talk(t, tt.answers)
 			found, err := a.Find(t.Context(), carrier.Query{Reference: "REF1"})
 			require.Equal(t, tt.want == nil, err != nil, "%v", err)
@@ -200,16 +233,16 @@ func TestFindListed(t *testing.T) {
 // TestFindGivesUpOnAnEndlessList: what was not seen to its end is not "none".
 func TestFindGivesUpOnAnEndlessList(t *testing.T) {
 	t.Parallel()
-	answers := map[string]string{}
+	answers := map[string]string{"GET /shipments/REF1": made}
 	before := ""
 	for n := range maxPages + 1 {
 		answers["GET /shipments?"+before+"page_size=100&purchased=true"] = list(true, numbered(`{"id": "shp_1"}`, n))
 		before = fmt.Sprintf("before_id=shp_%d&", n)
 	}
 	a, asked := talk(t, answers)
-	_, err := a.Find(t.Context(), carrier.Query{Reference: "REF1"})
+	_, err := a.Find(t.Context(), carrier.Query{Reference: "REF1", Shipment: goodPurchase().Shipment})
 	require.ErrorContains(t, err, "not all were seen")
-	require.Len(t, *asked, maxPages)
+	require.Len(t, *asked, 1+maxPages)
 }
 
 func TestFindWithoutLookup(t *testing.T) {

@@ -72,8 +72,8 @@ func FuzzLookup(f *testing.F) {
 		if err == nil && (status != 200 || !whole || !answer.IsJSON() || members(body)["shipments"].Kind() != '[' || p.more != (string(members(body)["has_more"]) == "true")) {
 			t.Fatalf("%d %q is taken for a page", status, body)
 		}
-		labels, err := adapter().readByReference(answer, "REF1")
-		if err == nil && len(labels) == 0 && status != 404 && members(body)["postage_label"].Kind() != 'n' {
+		shown, err := adapter().readByReference(answer, "REF1")
+		if err == nil && len(shown.sold) == 0 && status != 404 && members(body)["postage_label"].Kind() != 'n' {
 			t.Fatalf("%d %q is taken for no label", status, body)
 		}
 	})

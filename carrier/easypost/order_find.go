@@ -10,12 +10,8 @@ import (
 	"waybill/carrier/internal/carrierhttp"
 )
 
-// findWithOrders returns one label per order, however many of its pieces the lookup has met.
-func (a *Adapter) findWithOrders(ctx context.Context, q carrier.Query) ([]carrier.Label, error) {
-	labels, err := a.findPieces(ctx, q)
-	if err != nil {
-		return nil, err
-	}
+// completeOrders reads the order of each label that has only an order's id.
+func (a *Adapter) completeOrders(ctx context.Context, q carrier.Query, labels []carrier.Label) ([]carrier.Label, error) {
 	for i, l := range labels {
 		if orderPattern.MatchString(l.ID) && l.TrackingNo == "" {
 			o, err := a.getOrder(ctx, l.ID)
@@ -30,38 +26,14 @@ func (a *Adapter) findWithOrders(ctx context.Context, q carrier.Query) ([]carrie
 	return labels, nil
 }
 
-// findPieces is [Adapter.find] for any query. It may return only the id of an order.
-func (a *Adapter) findPieces(ctx context.Context, q carrier.Query) ([]carrier.Label, error) {
-	var known pieceOrder
-	id, prepared := splitOrderID(q.RemoteID)
-	if !prepared && q.Shipment.Pieces == nil {
-		return a.find(ctx, q)
-	}
-	if prepared {
-		var err error
-		if known, err = a.getOrder(ctx, id); err != nil {
-			return nil, err
-		}
-		if len(known.sold()) > 0 {
-			l, err := a.foundOrder(q, known)
-			return []carrier.Label{l}, err
-		}
-	}
-	labels, err := a.readList(ctx, q.Reference, listedFrom(q.Since, shipment{CreatedAt: known.CreatedAt}))
-	if err != nil || len(labels) > 0 {
-		return labels, err
-	}
-	// No recording shows that pieces keep their references, so the order's own is tried too.
-	answer, err := a.client.Get(ctx, nil, "orders", q.Reference)
-	if err != nil || answer.Status == http.StatusNotFound && readComplaint(answer).Code != "" {
-		return nil, err
-	}
-	o, err := readOrder(answer)
-	if err != nil || len(o.sold()) == 0 {
-		return nil, err
+func (a *Adapter) retrievedOrder(q carrier.Query, o pieceOrder) (retrieved, error) {
+	r := retrieved{exists: true, createdAt: text(o.CreatedAt)}
+	if len(o.sold()) == 0 {
+		return r, nil
 	}
 	l, err := a.foundOrder(q, o)
-	return []carrier.Label{l}, err
+	r.sold = []carrier.Label{l}
+	return r, err
 }
 
 // foundOrder returns the label of an order. A partly bought order is an error while its purchase may still be

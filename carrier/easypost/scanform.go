@@ -6,9 +6,7 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"net/url"
 	"regexp"
-	"strconv"
 	"time"
 
 	"waybill/carrier"
@@ -163,10 +161,7 @@ func (a *Adapter) FindManifest(ctx context.Context, r carrier.ManifestRequest) c
 }
 
 func (a *Adapter) searchForms(ctx context.Context, r carrier.ManifestRequest) carrier.ManifestResult {
-	query := url.Values{"page_size": {strconv.Itoa(pageSize)}}
-	if !r.Since.IsZero() {
-		query.Set("start_datetime", r.Since.Add(-slack).UTC().Format(time.RFC3339))
-	}
+	query := listQuery(listedFrom(r.Since, ""))
 	var all []scanForm
 	for range maxFormPages {
 		var page struct {

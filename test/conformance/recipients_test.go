@@ -26,7 +26,8 @@ func TestRecordedRecipients(t *testing.T) {
 		ordered carrier.Address
 	}{
 		"EasyPost": {"easypost", "easypost/buy-200.json", "/shipments", func(r gjson.Result) string {
-			return `{"has_more": false, "shipments": [` + strings.Replace(r.Raw, `"reference": "123"`, `"reference": "R1"`, 1) + `]}`
+			// The one response serves as the reference's shipment and as the list.
+			return strings.Replace(r.Raw, `"reference": "123"`, `"reference": "R1", "has_more": false, "shipments": []`, 1)
 		}, ada("", "Redondo Beach", "CA", "90277")},
 		"Easyship": {"easyship", "easyship/bought.json", "/shipments", func(r gjson.Result) string {
 			return `{"shipments": [` + strings.Replace(r.Get("shipment").Raw, `"platform_order_number": null`, `"platform_order_number": "R1"`, 1) + `]}`

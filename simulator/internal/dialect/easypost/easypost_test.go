@@ -197,6 +197,13 @@ func TestListPages(t *testing.T) {
 	require.Len(t, ids, 4)
 	ids, _ = list("start_datetime=" + simtest.Epoch().Add(time.Minute).Format(time.RFC3339))
 	require.Len(t, ids, 2)
+	days := func(n int) string { return simtest.Epoch().AddDate(0, 0, n).Format(time.RFC3339) }
+	ids, _ = list("start_datetime=" + days(-40))
+	require.Empty(t, ids, "without an end the list covers a month from its start")
+	ids, _ = list("end_datetime=" + days(40))
+	require.Empty(t, ids, "without a start the list covers a month before its end")
+	ids, _ = list("start_datetime=" + days(-40) + "&end_datetime=" + days(40))
+	require.Len(t, ids, 3)
 	s.Advance(60 * 24 * time.Hour)
 	ids, _ = list("")
 	require.Empty(t, ids, "without a start the list looks back a month")

@@ -4,7 +4,6 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"time"
 
 	"waybill/simulator/internal/core"
 	"waybill/simulator/internal/ledger"
@@ -96,19 +95,20 @@ func (s *server) listForms(w http.ResponseWriter, r *http.Request) {
 	s.Delay()
 	query := r.URL.Query()
 	size, err := wire.PageParam(query.Get("page_size"), defaultPageSize, maxPageSize)
-	start := s.Now().Add(-defaultListWindow)
-	if text := query.Get("start_datetime"); text != "" && err == nil {
-		start, err = time.Parse(time.RFC3339, text)
-	}
 	if err != nil {
-		refuseInvalid(w, "query", err.Error())
+		refuseInvalid(w, "page_size", err.Error())
+		return
+	}
+	start, end, invalid := s.listRange(query)
+	if invalid != "" {
+		refuseInvalid(w, invalid, "is not a time of ISO 8601")
 		return
 	}
 	var forms []wire.Object
 	for _, form := range slices.Backward(s.Handovers.Manifests()) {
 		if formPrefix+form.ID == query.Get("before_id") {
 			forms = nil
-		} else if form.Dialect == name && !form.At.Before(start) {
+		} else if form.Dialect == name && !form.At.Before(start) && !form.At.After(end) {
 			forms = append(forms, newForm(r, form))
 		}
 	}

@@ -2,6 +2,7 @@ package easypost
 
 import (
 	"net/http"
+	"net/url"
 	"slices"
 	"time"
 
@@ -115,10 +116,28 @@ type listResponse struct {
 }
 
 const (
-	defaultPageSize   = 20
-	maxPageSize       = 100
-	defaultListWindow = 31 * 24 * time.Hour
+	defaultPageSize = 20
+	maxPageSize     = 100
 )
+
+// listRange returns the creation times that a list covers, or the name of an invalid parameter. As types/utils.d.ts in
+// EasyPost/easypost-node documents, a missing bound is one month away from the other one.
+func (s *server) listRange(query url.Values) (start, end time.Time, invalid string) {
+	for param, at := range map[string]*time.Time{"start_datetime": &start, "end_datetime": &end} {
+		if text := query.Get(param); text != "" && at.UnmarshalText([]byte(text)) != nil {
+			return start, end, param
+		}
+	}
+	switch {
+	case start.IsZero() && end.IsZero():
+		start, end = s.Now().AddDate(0, -1, 0), s.Now()
+	case start.IsZero():
+		start = end.AddDate(0, -1, 0)
+	case end.IsZero():
+		end = start.AddDate(0, 1, 0)
+	}
+	return start, end, ""
+}
 
 // list returns purchased shipments, or all with purchased=false. It has no filter for references.
 func (s *server) list(w http.ResponseWriter, r *http.Request) {
@@ -129,14 +148,10 @@ func (s *server) list(w http.ResponseWriter, r *http.Request) {
 		refuseInvalid(w, "page_size", err.Error())
 		return
 	}
-	start, end := s.Now().Add(-defaultListWindow), s.Now()
-	for param, at := range map[string]*time.Time{"start_datetime": &start, "end_datetime": &end} {
-		if text := query.Get(param); text != "" {
-			if *at, err = time.Parse(time.RFC3339, text); err != nil {
-				refuseInvalid(w, param, "is not a time of ISO 8601")
-				return
-			}
-		}
+	start, end, invalid := s.listRange(query)
+	if invalid != "" {
+		refuseInvalid(w, invalid, "is not a time of ISO 8601")
+		return
 	}
 	if s.Blind() {
 		notFound(w, r)
