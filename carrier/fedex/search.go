@@ -21,6 +21,9 @@ const (
 	// maxSearchDays keeps a range within FedEx's limit of 30 days, whether or not it counts both ends.
 	maxSearchDays = 29
 
+	// maxSearchRanges bounds the requests of one search. The ranges cover about a year.
+	maxSearchRanges = 12
+
 	// fedexZone is the time zone of FedEx's head office.
 	fedexZone = "America/Chicago"
 )
@@ -33,21 +36,7 @@ func (a *Adapter) Search(ctx context.Context, q carrier.Query) ([]carrier.Label,
 	if a.tracking == nil {
 		return nil, carrier.ErrNoLookup
 	}
-	var rows []trackResult
-	var failure error
-	now := a.tracking.Now()
-	begin, end := searchRange(q, now)
-	for _, referenceType := range searchTypes {
-		found, err := a.track(ctx, q.Reference, referenceType, begin, end)
-		if errors.Is(err, errFutureRange) {
-			// FedEx lists this error, although its own default range ends tomorrow.
-			end = timezone.In(now, fedexZone).Format(time.DateOnly)
-			found, err = a.track(ctx, q.Reference, referenceType, min(begin, end), end)
-		}
-		if rows, failure = append(rows, found...), err; failure != nil {
-			break
-		}
-	}
+	rows, failure := a.trackRanges(ctx, q)
 	labels, err := a.matches(q, rows)
 	if len(labels) > 0 || err != nil {
 		return labels, err // A match stands even if another request failed.
@@ -55,19 +44,49 @@ func (a *Adapter) Search(ctx context.Context, q carrier.Query) ([]carrier.Label,
 	return nil, failure
 }
 
-// searchRange returns the ship dates that a label can have, with a day's margin for time zones. FedEx
-// replaces a past ship date with the day of the purchase, which may be today.
-func searchRange(q carrier.Query, now time.Time) (begin, end string) {
+// trackRanges searches every range under every type. With an error, it returns the rows that it has received.
+func (a *Adapter) trackRanges(ctx context.Context, q carrier.Query) (rows []trackResult, _ error) {
+	now := a.tracking.Now()
+	ranges, complete := searchRanges(q, now)
+	for _, r := range ranges {
+		for _, referenceType := range searchTypes {
+			found, err := a.track(ctx, q.Reference, referenceType, r.begin, r.end)
+			if errors.Is(err, errFutureRange) {
+				// FedEx lists this error, although its own default range ends tomorrow.
+				r.end = timezone.In(now, fedexZone).Format(time.DateOnly)
+				found, err = a.track(ctx, q.Reference, referenceType, min(r.begin, r.end), r.end)
+			}
+			if rows = append(rows, found...); err != nil {
+				return rows, err
+			}
+		}
+	}
+	if !complete {
+		return rows, errors.New("the purchase may be older than the year of ship dates that was searched")
+	}
+	return rows, nil
+}
+
+// dateRange includes both of its dates.
+type dateRange struct{ begin, end string }
+
+// searchRanges returns the ship dates that a label can have, newest first, with a day's margin for time zones. FedEx
+// replaces a past ship date with the day of the purchase, which may be any day up to today.
+func searchRanges(q carrier.Query, now time.Time) (ranges []dateRange, complete bool) {
 	last := now.UTC()
 	if planned, err := time.Parse(time.DateOnly, q.Shipment.ShipDate); err == nil && planned.After(last) {
 		last = planned
 	}
 	last = last.AddDate(0, 0, 1)
-	first := last.AddDate(0, 0, -maxSearchDays)
+	first := last.AddDate(0, 0, -maxSearchDays).Format(time.DateOnly)
 	if !q.Since.IsZero() && q.Since.Before(last) {
-		first = q.Since.UTC().AddDate(0, 0, -1)
+		first = q.Since.UTC().AddDate(0, 0, -1).Format(time.DateOnly)
 	}
-	return first.Format(time.DateOnly), min(last.Format(time.DateOnly), first.AddDate(0, 0, maxSearchDays).Format(time.DateOnly))
+	for ; !complete && len(ranges) < maxSearchRanges; last = last.AddDate(0, 0, -maxSearchDays-1) {
+		begin := max(first, last.AddDate(0, 0, -maxSearchDays).Format(time.DateOnly))
+		ranges, complete = append(ranges, dateRange{begin, last.Format(time.DateOnly)}), begin == first
+	}
+	return ranges, complete
 }
 
 // track makes one request and returns its rows, except those that report a miss.

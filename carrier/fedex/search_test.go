@@ -125,10 +125,15 @@ func TestSearchRange(t *testing.T) {
 		"FutureShipDate": {now, "2026-03-09", "2026-03-01 2026-03-10"},
 		"PastShipDate":   {now.AddDate(0, 0, -3), "2026-02-27", "2026-02-26 2026-03-03"},
 		"UnknownStart":   {time.Time{}, "", "2026-02-02 2026-03-03"},
-		"OldPurchase":    {now.AddDate(0, -2, 0), "2026-01-02", "2026-01-01 2026-01-30"},
+		"OldPurchase":    {now.AddDate(0, -2, 0), "2026-01-02", "2026-02-02 2026-03-03 2026-01-03 2026-02-01 2026-01-01 2026-01-02"},
 	} {
-		begin, end := searchRange(carrier.Query{Since: tt.since, Shipment: carrier.Shipment{ShipDate: tt.shipDate}}, now)
-		require.Equal(t, tt.want, begin+" "+end, name)
+		ranges, complete := searchRanges(carrier.Query{Since: tt.since, Shipment: carrier.Shipment{ShipDate: tt.shipDate}}, now)
+		var dates []string
+		for _, r := range ranges {
+			dates = append(dates, r.begin, r.end)
+		}
+		require.Equal(t, tt.want, strings.Join(dates, " "), name)
+		require.True(t, complete, name)
 	}
 }
 
@@ -146,4 +151,37 @@ func TestSearchEndsTodayIfFedExRefusesTheFuture(t *testing.T) {
 	labels, err := a.Search(t.Context(), carrier.Query{Reference: "REF1", Since: a.tracking.Now()})
 	require.NoError(t, err)
 	require.Len(t, labels, 1)
+}
+
+// FedEx refuses a range of more than 30 days, so a label that was bought long after Since is in a later one.
+func TestSearchCoversEveryDayUpToNow(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		days, labels int
+		shipDate     string
+		fails        bool
+	}{
+		"BoughtToday":     {70, 1, "2026-03-02", false},
+		"BoughtBetween":   {70, 1, "2026-01-25", false},
+		"BoughtAtOnce":    {70, 1, "2025-12-22", false},
+		"NotBought":       {70, 0, "", false},
+		"TooLongToSearch": {4000, 0, "", true},
+		"TooLongButFound": {4000, 1, "2026-03-02", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			a := newSearchStand(t, func(w http.ResponseWriter, r *http.Request) {
+				body, _ := io.ReadAll(r.Body)
+				var rows []string
+				if q := gjson.GetBytes(body, "referencesInformation"); q.Get("shipDateBegin").Str <= tt.shipDate && tt.shipDate <= q.Get("shipDateEnd").Str {
+					rows = append(rows, row("1", "OC", ""))
+				}
+				_, _ = io.WriteString(w, trackingBody(append(rows, row("REF1", "", `, "error": {"code": "TRACKING.REFERENCENUMBER.NOTFOUND"}`))...))
+			})
+			labels, err := a.Search(t.Context(), carrier.Query{Reference: "REF1", Since: a.tracking.Now().AddDate(0, 0, -tt.days)})
+			require.Len(t, labels, tt.labels)
+			require.Equal(t, tt.fails, err != nil, err)
+			require.NotErrorIs(t, err, carrier.ErrInconclusive, "that would mean that a label exists")
+		})
+	}
 }
