@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"context"
 	"testing"
 	"time"
 
@@ -114,6 +115,57 @@ func TestARotatedSecretNeedsNoPerson(t *testing.T) {
 				r.requireLedger(2, "T1", "T2")
 			})
 		}
+	}
+}
+
+// reprinter looks labels up as USPS does: it needs the order's destination, and does not name a cancelled label.
+type reprinter struct{ *seller }
+
+func (s reprinter) Find(ctx context.Context, q carrier.Query) ([]carrier.Label, error) {
+	if q.Shipment.ShipTo.Country == "" {
+		return nil, carrier.ErrInconclusive
+	}
+	found, err := s.seller.Find(ctx, q)
+	for i, l := range found {
+		if l.Voided {
+			found[i] = carrier.Label{Reference: l.Reference, Voided: true}
+		}
+	}
+	return found, err
+}
+
+func TestWhichLabelProvesASecret(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		// prepare gets the account's only label.
+		prepare func(r *restoreRig, sold query.Intent)
+		proves  bool
+	}{
+		"Cancelled": {func(r *restoreRig, sold query.Intent) { r.void(sold) }, true},
+		"CancelledAtAnotherCustomer": {func(r *restoreRig, _ query.Intent) {
+			r.ledger.labels[0].Voided = true // Waybill's label is live, so this one may be another label with the same key.
+		}, false},
+		"NewestIsErased": {func(r *restoreRig, _ query.Intent) {
+			r.exec(`UPDATE label_intents SET erased_at = now(), request = '{}' WHERE intent_id = $1`, r.order(submission()).ID)
+		}, true},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			r := setupRestore(t, nil)
+			r.useSecret(1, r.ledger)
+			tt.prepare(r, r.order(submission()))
+			r.sellers["sim"].loses = 1
+			id := r.submit(submission())
+			r.round()
+			r.ledger.labels = r.ledger.labels[:len(r.ledger.labels)-1]
+			r.use(map[string]purchase.Account{"sim": {Carrier: reprinter{r.sellers["sim"]}, Timeout: time.Second, Credentials: func() int32 { return 3 }}})
+			r.drain()
+			if tt.proves {
+				require.Equal(t, machine.Purchased, r.intent(id).State)
+			} else {
+				r.requireReviewForTheSecret(r.intent(id))
+			}
+		})
 	}
 }
 

@@ -84,7 +84,10 @@ func (a *Attempt) shows(ctx context.Context, known *intent.KnownLabel) (bool, er
 	if errors.Is(err, carrier.ErrNoLookup) {
 		return false, nil
 	}
-	return slices.ContainsFunc(found, func(l carrier.Label) bool { return l.TrackingNo == known.Document.TrackingNo }), err
+	return slices.ContainsFunc(found, func(l carrier.Label) bool {
+		// USPS shows only that the key's label is cancelled, without its number.
+		return l.TrackingNo == known.Document.TrackingNo || l.TrackingNo == "" && l.Voided && known.Cancelled
+	}), err
 }
 
 // proveBeforeRepeat is the step of an account that has a key, but no lookups.

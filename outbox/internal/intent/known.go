@@ -28,6 +28,9 @@ type KnownLabel struct {
 	Query    carrier.Query
 	Document carrier.DocumentRequest
 
+	// Cancelled is true if the label's void has been requested.
+	Cancelled bool
+
 	// Credentials are those with which the label was bought, or 0 if they were not recorded.
 	Credentials int32
 }
@@ -36,7 +39,7 @@ type KnownLabel struct {
 const knownLabelsPerCaller = 100
 
 // KnownLabel returns a label that the account has sold to the sender, as near as possible to the time of the call. It returns
-// nil if there is none.
+// nil if there is none. A label whose order is erased comes last, because USPS's lookup needs the order's destination.
 func (s *Store) KnownLabel(ctx context.Context, account string, sender Sender, calledAt time.Time) (*KnownLabel, error) {
 	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
 	defer cancel()
@@ -50,6 +53,7 @@ func (s *Store) KnownLabel(ctx context.Context, account string, sender Sender, c
 		columns.Read("l.carrier_label_id", &k.Document.LabelID),
 		columns.Read("l.tracking_no", &k.Document.TrackingNo),
 		columns.Read("l.label_format", &k.Document.Format),
+		columns.Read("l.void_state <> 'none'", &k.Cancelled),
 		columns.Read("coalesce(i.called_credentials, 0)", &k.Credentials),
 	}
 	// These comparisons select the index labels_by_carrier.
@@ -70,12 +74,12 @@ func (s *Store) KnownLabel(ctx context.Context, account string, sender Sender, c
 		) AS l
 		CROSS JOIN LATERAL (SELECT * FROM label_intents AS i WHERE i.intent_id = l.intent_id LIMIT 1) AS i
 		WHERE l.learned_by <> 'person' AND l.discarded IS NULL AND ($3 <> 0 OR i.called_credentials = $2)
-		ORDER BY i.called_credentials IS NULL, l.void_state <> 'none', l.bought_at DESC LIMIT 1`,
+		ORDER BY i.called_credentials IS NULL, i.erased_at IS NOT NULL, l.void_state <> 'none', l.bought_at DESC LIMIT 1`,
 		account, sender.Credentials, sender.Recovery, calledAt, knownLabelsPerCaller))
 	if errors.Is(err, pgx.ErrNoRows) {
 		return nil, nil
 	}
-	_ = json.Unmarshal(request, &k.Query.Shipment) // An erased order has none, and a lookup needs none.
+	_ = json.Unmarshal(request, &k.Query.Shipment) // A lookup by reference works without it.
 	k.Document.CarrierKey = k.Query.CarrierKey
 	return &k, txn.ReadError("known label", err)
 }
