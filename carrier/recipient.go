@@ -9,22 +9,30 @@ import (
 // OtherRecipient reports whether the carrier states that a label is for another recipient than the shipment's. Two databases
 // that share an account can send the same reference and carrier key, so neither proves whose label it is.
 //
-// Only fields that both addresses have are compared. Another person, street, house or unit is another recipient. A carrier may
-// respell or shorten any field, move text between the street lines, and correct the postal code or the city if the rest of
-// the address confirms the place. Carriers show either address of a return as its destination, so both are accepted.
+// Only fields that both addresses have are compared. Another person, street, direction, house or unit is another recipient.
+// A carrier may respell or abbreviate a field, move text between the street lines, and correct the postal code or the city if the
+// rest of the address confirms the place. Carriers show either address of a return as its destination, so both are accepted.
 func OtherRecipient(l Label, s Shipment) bool {
-	return l.ShipTo != nil && otherAddress(*l.ShipTo, s.ShipTo) && (!s.Return || otherAddress(*l.ShipTo, s.ShipFrom))
+	return l.ShipTo != nil && !showsEither(l, s, func(stated, ordered Address) bool {
+		return !otherAddress(stated, ordered) && !numberedAndNamed(readStreet(stated), readStreet(ordered))
+	})
 }
 
-// SameHouse reports whether a label states the shipment's name, house number and postal code. Its street may still have another
-// name, as when USPS writes "Avenue of the Americas" for "6th Ave".
+// SameHouse reports whether a label is for the shipment's recipient, if the carrier may have renamed the street. USPS, for example,
+// writes "Avenue of the Americas" for "6th Ave". If both streets have a name, the recipient's name, the house number and the
+// postal code must agree. Another unit or direction is never the same house.
 func SameHouse(l Label, s Shipment) bool {
-	if l.ShipTo == nil {
-		return false
-	}
-	stated, ordered := readStreet(*l.ShipTo).numbers, readStreet(s.ShipTo).numbers
-	return len(stated) > 0 && len(ordered) > 0 && stated[0] == ordered[0] && compareNames(*l.ShipTo, s.ShipTo) == agrees &&
-		comparePostalCodes(plainPostalCode(*l.ShipTo), plainPostalCode(s.ShipTo)) == agrees
+	return l.ShipTo != nil && showsEither(l, s, func(stated, ordered Address) bool {
+		a, b := readStreet(stated), readStreet(ordered)
+		return !otherAddress(stated, ordered) ||
+			len(a.numbers) > 0 && len(b.numbers) > 0 && sameNumbers(a.numbers[:1], b.numbers[:1]) && !otherDoor(a, b) &&
+				compareNames(stated, ordered) == agrees && comparePostalCodes(plainPostalCode(stated), plainPostalCode(ordered)) == agrees
+	})
+}
+
+// showsEither compares a label's destination with the shipment's and, for a return, with its origin too.
+func showsEither(l Label, s Shipment, same func(stated, ordered Address) bool) bool {
+	return same(*l.ShipTo, s.ShipTo) || s.Return && same(*l.ShipTo, s.ShipFrom)
 }
 
 // agreement is the result of comparing one part of two addresses.
@@ -67,21 +75,27 @@ func otherAddress(stated, ordered Address) bool {
 }
 
 // cutName is the shortest length, in bytes, to which a carrier is assumed to cut a name.
-const cutName = 15
+const cutName = 20
 
-// compareNames allows the name and the company to change places, because several carriers have one field for both.
+// compareNames allows the name and the company to change places, because several carriers have one field for both. Only these
+// words may be shorter than ordered: an initial, the last word of a name that is long enough to be cut, and a company's words.
 func compareNames(stated, ordered Address) agreement {
 	shown, wanted := addressWords(cmp.Or(stated.Name, stated.Company)), addressWords(cmp.Or(ordered.Name, ordered.Company))
 	allShown, allWanted := addressWords(stated.Name+" "+stated.Company), addressWords(ordered.Name+" "+ordered.Company)
 	if !sameScript(shown, wanted) {
 		return unstated
 	}
-	shortened := func(short, word string) bool { return short == word || !isNumber(short) && begins(short, word) }
+	cut, company := len(cmp.Or(stated.Name, stated.Company)) >= cutName, addressWords(ordered.Company)
+	shortened := func(short, word string) bool {
+		allowed := len([]rune(short)) == 1 || cut && short == shown[len(shown)-1] ||
+			(stated.Name == "" || ordered.Name == "") && slices.Contains(company, word)
+		return sameSpelling(short, word) || allowed && !isNumber(short) && begins(short, word)
+	}
 	joined := strings.Join(shown, "")
 	return agreeIf(allIn(shown, allWanted, shortened) || allIn(wanted, allShown, sameSpelling) ||
 		slices.ContainsFunc([]string{ordered.Name, ordered.Company}, func(text string) bool {
 			whole := strings.Join(addressWords(text), "")
-			return sameSpelling(joined, whole) || len(joined) >= cutName && begins(joined, whole)
+			return sameSpelling(joined, whole) || cut && begins(joined, whole)
 		}))
 }
 

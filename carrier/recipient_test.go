@@ -55,9 +55,46 @@ func TestOtherRecipient(t *testing.T) {
 		"StreetByItsInitials": {street("12 Martin Luther King Boulevard"), street("12 MLK BLVD"), false},
 		"Box":                 {street("Post Office Box 12"), street("PO BOX 12"), false},
 		"RuralRoute":          {street("RR 2 Box 15"), street("4410 MILL RD"), false},
+		"RuralToNumbered":     {street("RR 2 Box 15"), street("4410 5TH ST"), false},
+		"SpelledOrdinal":      {street("12 Thirteenth Street"), street("12 13TH ST"), false},
+		"OrdinalAndFloor":     {street("12 5th Avenue, 2nd Floor, Rear"), street("12 5TH AVE FL 2"), false},
+		"CompletedDirection":  {street("12 N. Elm St"), street("12 NE ELM ST"), false},
+		"SplitDirection":      {street("12 Elm St N.W."), street("12 ELM ST NORTHWEST"), false},
+		"LetterIsNoDirection": {"||12 Elm St|4E||||", street("12 W ELM ST APT 4 E"), false},
+		"HighwayOfTheUS":      {street("12 U.S. Highway 1"), street("12 N US HIGHWAY 1"), false},
+		"NamedEntrance":       {"||12 Elm St|West entrance||||", street("12 E ELM ST"), false},
+		"AbbreviatedCompany":  {"|Depot Corporation||||||", "|DEPOT CORP||||||", false},
+		"InitialAndCutName":   {"Jo Featherstonehaugh-Cholmondeley|||||||", "J FEATHERSTONEHAUGH-CHOL|||||||", false},
+
+		// EasyPost/easypost-python, tests/cassettes/test_refund_create.yaml.
+		"EasyPostJoinsLines": {
+			"Ada Jones||388 Townsend St|Apt 20|San Francisco|CA|94107|US", "ADA JONES||388 TOWNSEND ST APT 20||SAN FRANCISCO|CA|94107-1670|US", false,
+		},
+		// USPS/api-examples, the README and issue 25.
+		"USPSAddsTheSuffix": {
+			"Ada Jones||1100 Wyoming|Suite 150|St. Louis|MO|63118|US", "ADA JONES||STE 150|1100 WYOMING ST|SAINT LOUIS|MO|63118-2628|US", false,
+		},
+		// friendlycart/friendly_shipping, spec/cassettes/shipengine/validate_address/success.yml.
+		"ShipEngineChangesSuffixAndCode": {
+			"Ada Jones||123 Maple St|Suite 456|Richmond|VA|23224|US", "ADA JONES||123 MAPLE AVE STE 456||RICHMOND|VA|23226|US", false,
+		},
+		// Automattic/woocommerce-services, issue 2422.
+		"EasyPostAddsTheDirection": {"Ada Jones||301 2nd||Austin|TX|78701|US", "Ada Jones||301 W 2nd St||Austin|TX|78701-4652|US", false},
 
 		"OtherPerson":       {ada, "Bob Smith|Depot|12 North Elm Street|Apartment 4B|Portland|OR|97205|US", true},
 		"Relative":          {ada, "Adam Jones|||||||", true},
+		"ShorterName":       {"Paula Jones|Paula Jones Design||||||", "Paul Jones|||||||", true},
+		"ShorterSurname":    {"Christopher Martinez|||||||", "Christopher Martin|||||||", true},
+		"ShorterLongName":   {"Paula Featherstonehaugh|||||||", "Paul Featherstonehaugh|||||||", true},
+		"ShorterAsCompany":  {"Paula Jones|||||||", "|Paul Jones||||||", true},
+		"OtherDirection":    {street("12 North Elm"), street("12 South Elm"), true},
+		"OtherQuadrant":     {street("12 E St NE"), street("12 E St NW"), true},
+		"OtherGridStreet":   {street("100 W 200 S"), street("100 W 200 N"), true},
+		"OtherSide":         {street("12 E Elm St Apt 4E"), street("12 E Elm St Apt 4W"), true},
+		"OtherSpacedSide":   {street("12 Elm St Apt 4 E"), street("12 Elm St Apt 4 W"), true},
+		"NamedForNumbered":  {street("12 5th Ave"), street("12 Oak St"), true},
+		"NumberedForNamed":  {street("12 Oak St"), street("12 Fifth Ave"), true},
+		"NumberedLikeHouse": {street("12 12th St"), street("12 Oak St"), true},
 		"OtherSurname":      {ada, "Ada Smith|||||||", true},
 		"NumberedName":      {"Customer 12|||||||", "Customer 1|||||||", true},
 		"OtherCompany":      {"|Depot Inc||||||", "|Acme Inc||||||", true},
@@ -95,4 +132,36 @@ func TestOtherRecipient(t *testing.T) {
 		require.False(t, carrier.OtherRecipient(carrier.Label{ShipTo: &s.ShipTo}, s))
 		require.True(t, carrier.OtherRecipient(carrier.Label{ShipTo: &carrier.Address{Name: "Bob Smith"}}, s))
 	})
+}
+
+func TestSameHouse(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		ordered, stated, code string
+		same                  bool
+	}{
+		"Renamed":            {"12 Fashion Ave Apt 4", "12 BROADWAY APT 4", "10001", true},
+		"RenamedAndUnit":     {"12 6th Ave", "12 AVENUE OF THE AMERICAS STE 4", "10001", true},
+		"NamedWithOtherCode": {"12 6th Ave", "12 AVENUE OF THE AMERICAS", "10013", true},
+		"DroppedUnit":        {"12 Fashion Ave Apt 4", "12 W BROADWAY", "10001", true},
+		"JoinedUnit":         {"12 Elm St Apt 1-204", "12 ELM ST APT 1204", "10001", true},
+		"UnitForFloor":       {"12 Elm St, Floor 2, 200", "12 ELM ST STE 200", "10001", true},
+
+		"OtherUnit":         {"12 Elm St Apt 4", "12 ELM ST APT 9", "10001", false},
+		"UnitLikeTheStreet": {"12 5th Ave Apt 4", "12 5TH AVE APT 5", "10001", false},
+		"OtherSide":         {"12 Elm St Apt 4E", "12 ELM ST APT 4W", "10001", false},
+		"OtherDirection":    {"12 North Elm", "12 S ELM ST", "10001", false},
+		"OtherHouse":        {"12 6th Ave", "14 AVENUE OF THE AMERICAS", "10001", false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			address := func(street, code string) carrier.Address {
+				return parseAddress("Ada Jones||" + street + "||New York|NY|" + code + "|US")
+			}
+			l, ordered := carrier.Label{ShipTo: new(address(tt.stated, tt.code))}, address(tt.ordered, "10001")
+			require.Equal(t, tt.same, carrier.SameHouse(l, carrier.Shipment{ShipTo: ordered}))
+			swapped := carrier.Shipment{ShipFrom: ordered, ShipTo: parseAddress("Dispatch||1 Dock Road||Reno|NV|89501|US"), Return: true}
+			require.Equal(t, tt.same, carrier.SameHouse(l, swapped))
+		})
+	}
 }

@@ -47,14 +47,17 @@ func allIn(words, others []string, match func(word, other string) bool) bool {
 }
 
 // compareWords compares the names of two streets or cities. They agree if most words of one occur in the other.
-// Words of one or two letters are ignored, because they are abbreviations or articles.
 func compareWords(a, b []string) agreement {
-	short := func(word string) bool { return len(word) <= 2 }
-	a, b = slices.DeleteFunc(slices.Clone(a), short), slices.DeleteFunc(slices.Clone(b), short)
+	a, b = longWords(a), longWords(b)
 	if !sameScript(a, b) {
 		return unstated
 	}
 	return agreeIf(mostlyIn(a, b) || mostlyIn(b, a))
+}
+
+// longWords leaves out the words of one or two letters, because they are abbreviations or articles.
+func longWords(words []string) []string {
+	return slices.DeleteFunc(slices.Clone(words), func(word string) bool { return len(word) <= 2 })
 }
 
 func mostlyIn(words, others []string) bool {
