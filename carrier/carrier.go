@@ -160,6 +160,10 @@ type Query struct {
 	// Shipment is the order, for its route, ship date and label format. It is the zero value when a
 	// void is being confirmed.
 	Shipment Shipment
+
+	// Exhaustive is true if some labels of the reference do not count, such as one that an operator has dismissed. A lookup must
+	// then return all of them or fail, and may not stop at the first.
+	Exhaustive bool
 }
 
 // Purchase is one order to a carrier. Every repeat of a call with an unknown outcome has the same bytes.

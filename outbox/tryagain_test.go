@@ -43,6 +43,7 @@ func TestADismissedLabelIsNoAnswer(t *testing.T) {
 				require.Equal(t, machine.SettledByLookup, b.row(id).SettledBy)
 			}
 			require.Equal(t, []string{"shp_1", "shp_2"}, c.made, "what was sold is not bought again")
+			require.True(t, c.queries[0].Exhaustive)
 
 			label := dear
 			label.ID, label.TrackingNo, label.Voided, label.Cost.Cents = "L1", "T1", false, 600

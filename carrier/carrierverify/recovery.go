@@ -90,6 +90,9 @@ func (r *run) checkLookup(ctx context.Context) (time.Duration, bool) {
 		return 0, false
 	}
 	label, lag, err := r.await(ctx, &r.lookup)
+	if err == nil && r.remoteID != "" {
+		err = r.checkLookupByReference(ctx)
+	}
 	found := "found"
 	if r.byKey() {
 		found, r.reprint = "reprinted by key", label.Document
@@ -109,6 +112,16 @@ func (r *run) checkLookup(ctx context.Context) (time.Duration, bool) {
 		r.report("lookup", Held, "%s after %s; lookup_lag is %s", found, lag, configured.Lag)
 	}
 	return lag, err == nil
+}
+
+// checkLookupByReference looks the label up as after a restore, when the id of its prepared shipment is unknown.
+func (r *run) checkLookupByReference(ctx context.Context) error {
+	defer func(prepared string) { r.remoteID = prepared }(r.remoteID)
+	r.remoteID = ""
+	if _, _, err := r.await(ctx, new(r.lookup)); err != nil {
+		return fmt.Errorf("found by the shipment's id, but by its reference alone: %w", err)
+	}
+	return nil
 }
 
 // searches reports whether the service would search for the account's lost purchases.

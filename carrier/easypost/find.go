@@ -57,7 +57,8 @@ func (a *Adapter) find(ctx context.Context, q carrier.Query) ([]carrier.Label, e
 		return nil, err
 	}
 	// The order's own live label stands even if the list is too long or fails. One page still reveals a recent duplicate.
-	stands := slices.ContainsFunc(shown.sold, func(l carrier.Label) bool { return !l.Voided && !carrier.OtherRecipient(l, q.Shipment) })
+	stands := !q.Exhaustive &&
+		slices.ContainsFunc(shown.sold, func(l carrier.Label) bool { return !l.Voided && !carrier.OtherRecipient(l, q.Shipment) })
 	pages := maxPages
 	if stands {
 		pages = 1

@@ -69,6 +69,20 @@ func TestFindByRemoteID(t *testing.T) {
 	}
 }
 
+func TestADismissedLabelHidesNoOther(t *testing.T) {
+	t.Parallel()
+	const first, second = "GET /shipments?page_size=100&purchased=true", "GET /shipments?before_id=shp_8&page_size=100&purchased=true"
+	answers := map[string]string{"GET /shipments/REF1": sold, first: list(true, `{"id": "shp_8"}`), second: list(false, numbered(sold, 2))}
+	a, _ := talk(t, answers)
+	found, err := a.Find(t.Context(), carrier.Query{Reference: "REF1", Exhaustive: true})
+	require.NoError(t, err)
+	require.Len(t, found, 2)
+
+	a, _ = talk(t, map[string]string{"GET /shipments/REF1": sold, first: "status 429"})
+	_, err = a.Find(t.Context(), carrier.Query{Reference: "REF1", Exhaustive: true})
+	require.Error(t, err)
+}
+
 // docs.easypost.com/docs/easypost-objects: a reference may replace an id, and selects any one of the objects that share it.
 func TestFindByReference(t *testing.T) {
 	t.Parallel()

@@ -60,7 +60,7 @@ func (a *Attempt) find(ctx context.Context) ([]carrier.Label, error) {
 	}
 	found, err := a.adapter.Find(ctx, carrier.Query{
 		Reference: a.Order.Reference, RemoteID: a.Order.RemoteID, Since: since,
-		CarrierKey: a.Order.CarrierKey(a.Lease.Key), Shipment: a.Order.Shipment,
+		CarrierKey: a.Order.CarrierKey(a.Lease.Key), Shipment: a.Order.Shipment, Exhaustive: len(a.Before.Dismissed) > 0,
 	})
 	if err == nil {
 		err = fault.Point(ctx, "look_up", "after_answer")
