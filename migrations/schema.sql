@@ -2263,12 +2263,8 @@ CREATE TRIGGER carrier_calls_cancellation AFTER INSERT ON public.carrier_calls F
 -- outbox/maintenance: Enforces that no carrier's text enters the timeline of an erased order.
 CREATE TRIGGER carrier_calls_drop_text BEFORE INSERT ON public.carrier_calls FOR EACH ROW WHEN (((new.carrier_message <> ''::text) AND (new.actor IS NULL))) EXECUTE FUNCTION public.drop_text_of_erased('carrier_message');
 
--- outbox/internal/txn: Enforces that a worker older than the previous release gets no lease.
-CREATE TRIGGER idempotency_keys_gate BEFORE UPDATE OF lease_token ON public.idempotency_keys FOR EACH ROW WHEN (((new.lease_token IS NOT NULL) AND (new.lease_token IS DISTINCT FROM old.lease_token) AND
-        CASE COALESCE((NULLIF(current_setting('waybill.worker_schema'::text, true), ''::text))::integer, 0)
-            WHEN 98 THEN public.installation_is_named()
-            ELSE (COALESCE((NULLIF(current_setting('waybill.worker_schema'::text, true), ''::text))::integer, 0) < 98)
-        END)) EXECUTE FUNCTION public.refuse_outdated_worker();
+-- outbox/internal/txn: Enforces that an outdated worker gets no lease.
+CREATE TRIGGER idempotency_keys_gate BEFORE UPDATE OF lease_token ON public.idempotency_keys FOR EACH ROW WHEN (((new.lease_token IS NOT NULL) AND (new.lease_token IS DISTINCT FROM old.lease_token) AND (COALESCE((NULLIF(current_setting('waybill.worker_schema'::text, true), ''::text))::integer, 0) < 104))) EXECUTE FUNCTION public.refuse_outdated_worker();
 
 -- reconcile/store: Enforces that an invoice's lines are deleted with it, in place of a foreign key.
 CREATE TRIGGER invoices_take_their_lines AFTER DELETE ON public.invoices REFERENCING OLD TABLE AS gone FOR EACH STATEMENT EXECUTE FUNCTION public.delete_lines_of_invoices();
@@ -2496,8 +2492,7 @@ CREATE VIEW public.live_processes AS
 
 -- order/fleet: The workers that are too old to buy.
 CREATE VIEW public.outdated_workers AS
-    SELECT process_id, accounts, seen_at FROM processes
-    WHERE program = 'worker' AND (release IS NULL OR release IN ('0.6.0', '0.7.0') OR release = '0.8.0' AND installation_is_named());
+    SELECT process_id, accounts, seen_at FROM processes WHERE program = 'worker' AND (release IS NULL OR release IN ('0.6.0', '0.7.0', '0.8.0'));
 
 -- storage/accountid: The configured accounts that sell real labels.
 CREATE VIEW public.real_accounts AS
@@ -2702,13 +2697,6 @@ BEGIN
     INSERT INTO audit_log (actor, action, subject, reason)
     SELECT 'waybill', 'intent.hold', intent_id::text, 'An operator put version ' || from_version || ' on hold.' FROM inherited;
 END $function$;
-
--- outbox/query: Reports whether carrier keys contain a name, which a worker of release 0.8.0 would leave out.
-CREATE OR REPLACE FUNCTION public.installation_is_named()
- RETURNS boolean
- LANGUAGE sql
- STABLE
-AS $function$ SELECT name <> '' FROM installation $function$;
 
 -- outbox/shippable: Reports whether an order is a return, also after its erasure.
 CREATE OR REPLACE FUNCTION public.is_return(intent uuid)

@@ -40,19 +40,19 @@ func (b *testBundle) oldestWorker(id uuid.UUID) (schema int) {
 	return schema
 }
 
-func TestThePreviousReleaseIsTheOldestThatGetsALease(t *testing.T) {
+func TestThisReleaseIsTheOldestThatGetsALease(t *testing.T) {
 	t.Parallel()
 	b := setup(t, keyed)
 	_, id := b.accepted()
-	require.False(t, b.grantsLease(id, "98"), "it would leave the installation's name out of the carrier key")
+	require.Equal(t, 104, b.oldestWorker(id))
 	b.exec(`UPDATE installation SET name = ''`)
-	require.Equal(t, 98, b.oldestWorker(id))
+	require.Equal(t, 104, b.oldestWorker(id), "an upgraded database has the same gate")
 }
 
-// Workers of releases 0.3 and 0.4 declare 42, those of 0.5.0 declare 65, those of 0.6.0 declare 75, and those of 0.7.0 declare 88.
+// Workers of releases 0.3 and 0.4 declare 42. Those of 0.5.0 to 0.8.0 declare 65, 75, 88 and 98.
 func TestAnOutdatedWorkerGetsNoLease(t *testing.T) {
 	t.Parallel()
-	for _, schema := range []string{"42", "65", "75", "88"} {
+	for _, schema := range []string{"42", "65", "75", "88", "98"} {
 		t.Run(schema, func(t *testing.T) {
 			t.Parallel()
 			b := setup(t, keyed)
