@@ -45,4 +45,6 @@ func TestOverviewSaysWhenNoWorkerIsConnected(t *testing.T) {
 	require.NotContains(t, v.sees("/").body, warning)
 	v.exec(`UPDATE processes SET seen_at = now() - interval '21 seconds'`)
 	v.sees("/", warning)
+	v.exec(`UPDATE processes SET release = '0.8.0', accounts = '{"sim": {}}', seen_at = now() + interval '1 hour'`)
+	require.NotContains(t, v.sees("/", "All workers are outdated").body, warning)
 }

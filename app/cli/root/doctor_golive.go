@@ -71,8 +71,10 @@ func checkInUse(ctx context.Context, p *command.Process, r *report, pool *pgxpoo
 	if running, err := fleet.Read(ctx, pool); err == nil { // checkProcesses reports an error.
 		r.advise("API running", running.Has(fleet.API), "no API is connected to the database, so orders cannot be accepted",
 			`Start "waybill api serve". If it is running, read the warnings in its log.`)
-		r.advise("worker running", running.Has(fleet.Worker), "no worker is connected to the database, so labels cannot be bought",
-			`Start "waybill worker". If it is running, read the warnings in its log.`)
+		if !allOutdated(running) { // checkProcesses reports outdated workers.
+			r.advise("worker running", running.Has(fleet.Worker), "no worker is connected to the database, so labels cannot be bought",
+				`Start "waybill worker". If it is running, read the warnings in its log.`)
+		}
 	}
 	if keys, err := caller.New(pool, p.Now).List(ctx); err == nil { // A worker's database role may not read the keys.
 		forOrders := slices.ContainsFunc(keys, func(k caller.KeyInfo) bool {

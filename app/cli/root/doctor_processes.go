@@ -38,13 +38,19 @@ func (c doctorCommand) checkProcesses(ctx context.Context, p *command.Process, r
 	checkSelling(ctx, r, pool)
 }
 
+// allOutdated reports whether workers are running, but none of them may buy.
+func allOutdated(running fleet.Snapshot) bool {
+	return running.EarlierAt != nil && !running.Has(fleet.Worker)
+}
+
 // reportProcesses fails if all workers are outdated. Differences only cause warnings, because processes
 // disagree during every rolling change.
 func reportProcesses(r *report, running fleet.Snapshot) {
 	disagreements := running.Disagreements()
 	switch {
-	case running.EarlierAt != nil && !running.Has(fleet.Worker):
+	case allOutdated(running):
 		r.check("processes", errors.New("all workers are outdated, so no order is bought"), "Start a worker of this release, and stop the old ones.")
+		disagreements = slices.DeleteFunc(disagreements, func(d fleet.Disagreement) bool { return d.Subject == fleet.Version })
 	case len(disagreements) > 0: // They are reported below.
 	case len(running.Processes) > 0 && running.Processes[0].Version != command.Build():
 		r.warn("processes", "they run "+running.Processes[0].Version+", but this program is "+command.Build(),

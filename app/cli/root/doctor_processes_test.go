@@ -57,7 +57,19 @@ func TestDoctorComparesProcesses(t *testing.T) {
 	require.NotContains(t, out, "all workers are outdated")
 
 	member.Leave(t.Context())
-	require.Contains(t, doctor(), "FAIL  processes: all workers are outdated, so no order is bought")
+	testdb.Exec(t, pool, `
+		INSERT INTO idempotency_keys (caller_id, idem_key, request_hash) VALUES ('shop', 'waiting', sha256(''));
+		INSERT INTO processes (process_id, program, version, host, accounts, defaults, document_store) VALUES (gen_random_uuid(), 'api', '', '', '{}', '', '');
+		UPDATE processes SET release = '0.8.0', version = '0.8.0', seen_at = now() + interval '1 hour'`)
+	out = doctor()
+	require.Contains(t, out, "FAIL  processes: all workers are outdated, so no order is bought")
+	require.Contains(t, out, "ok    API running")
+	require.NotRegexp(t, "no worker is connected|worker running|version differs", out)
+
+	testdb.Exec(t, pool, `DELETE FROM processes WHERE program = 'worker'`)
+	out = doctor()
+	require.Contains(t, out, "warn  worker running: no worker is connected")
+	require.NotContains(t, out, "outdated")
 }
 
 func TestDoctorTellsBuildsApart(t *testing.T) {
