@@ -26,8 +26,8 @@ func testDocumentsInS3(t *testing.T, released string) {
 		"AWS_ACCESS_KEY_ID="+seaweed.AccessKey, "AWS_SECRET_ACCESS_KEY="+seaweed.SecretKey)
 }
 
-// upgradeWithDocuments upgrades with one international order bought and one in flight, and rolls back if
-// the release is the previous one. Each build must serve the label and the customs form that the other stored.
+// upgradeWithDocuments upgrades with one international order bought and one in flight. This build must serve the label
+// and the customs form that the release stored, and the previous release's API must serve those of this build.
 func upgradeWithDocuments(t *testing.T, released, location string, env ...string) {
 	sim, h := stack.StartSimulator(t, stack.SimKind), newHistory()
 	s := newInstallation(t, released, sim.CarriersFile, env...)

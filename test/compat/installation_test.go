@@ -25,8 +25,8 @@ func newUpgraded(t *testing.T, released, carriersFile string) *installation {
 	return s
 }
 
-// migrate migrates the database with this build, and uses its programs from then on. The previous release's services keep running.
-// Those of an older release are stopped first, and the migration waits for their leases to end.
+// migrate migrates the database with this build, and uses its programs from then on. The previous release's services keep running,
+// but its worker gets no new lease. Those of an older release are stopped first, and the migration waits for their leases to end.
 func (s *installation) migrate() {
 	s.T.Helper()
 	if s.Tree != stack.Current && !isPrevious(s.T, s.Tree) {

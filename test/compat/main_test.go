@@ -117,13 +117,11 @@ func TestReleases(t *testing.T) {
 		if commit(released) == "7c22a901" {
 			run("Places", testPlaces)
 		}
-		if commit(released) == "313967a8" {
+		if includes(t, released, "313967a8") {
 			run("GateStopsAForgottenWorker", testGateStopsAForgottenWorker)
 		}
 		if isPrevious(t, released) {
-			run("NightlyRunAfterRollback", testNightlyRunAfterRollback)
-			run("WorkerGetsNoLeaseInANewDatabase", testWorkerGetsNoLeaseInANewDatabase)
-			run("WorkerUsesNoSkippedAlternative", testWorkerUsesNoSkippedAlternative)
+			run("WorkerRoleAsksAfterARestore", testWorkerRoleAsksAfterARestore)
 		}
 	}
 }
@@ -136,7 +134,7 @@ func releaseTrees(t *testing.T) []string {
 	return trees
 }
 
-// isPrevious reports whether a release is the latest one. Only that one can run beside this build, or be rolled back to.
+// isPrevious reports whether a release is the latest one. Only its programs may keep running during the migration.
 func isPrevious(t *testing.T, released string) bool {
 	t.Helper()
 	return released == stack.PreviousTree(t)

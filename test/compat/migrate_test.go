@@ -16,8 +16,8 @@ import (
 	"waybill/test/testdb"
 )
 
-// testMigrationDuringACall migrates while the release's worker holds a lease. Only the previous release may be running, so for
-// any other the migration must change nothing until the lease has ended.
+// testMigrationDuringACall migrates while the release's worker holds a lease. That worker must store its label. Only the
+// previous release may be running, so for any other the migration must change nothing until the lease has ended.
 func testMigrationDuringACall(t *testing.T, released string) {
 	sim, o := stack.StartSimulator(t, stack.SimKind), stack.SimKind.Order(1)
 	s := newInstallation(t, released, sim.CarriersFile, "WAYBILL_LEASE=120s", "WAYBILL_CARRIER_TIMEOUT=90s") // The call outlasts the migration.
@@ -70,26 +70,13 @@ func testGateStopsAForgottenWorker(t *testing.T, released string) {
 	s.Start("api", "serve")
 	require.Equal(t, http.StatusAccepted, s.Post(waiting).Status)
 	s.AwaitWaiting(waiting, "worker_outdated")
-	require.Contains(t, s.Run(1, "waybill", "doctor"), "FAIL  processes: all workers are outdated")
+	report := s.Run(1, "waybill", "doctor")
+	require.Contains(t, report, "FAIL  processes: all workers are outdated")
+	require.NotContains(t, report, "no worker is connected")
 	require.Empty(t, sim.TakeCalls())
 
 	s.Start("worker") // The forgotten one is still running.
 	s.Finish(waiting, http.StatusCreated)
-	s.requireBoughtOnce(sim)
-}
-
-// testWorkerGetsNoLeaseInANewDatabase runs the release's worker on a database that this build has created. That worker would
-// leave the installation's name out of its carrier keys.
-func testWorkerGetsNoLeaseInANewDatabase(t *testing.T, released string) {
-	sim, o := stack.StartSimulator(t, stack.SimKind), stack.SimKind.Order(1)
-	s := newInstallation(t, stack.Current, sim.CarriersFile)
-	s.Restart(released)
-	require.Equal(t, http.StatusAccepted, s.Post(o).Status)
-	s.AwaitWaiting(o, "worker_outdated")
-	require.Empty(t, sim.TakeCalls())
-
-	s.Restart(stack.Current)
-	s.Finish(o, http.StatusCreated)
 	s.requireBoughtOnce(sim)
 }
 

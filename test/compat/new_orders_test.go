@@ -44,8 +44,7 @@ func addressOrders(id int) map[stack.Order]string {
 }
 
 // testConfirmedAddresses upgrades with bought and pending orders that have a confirmed address or a third street line. Both builds
-// must send those to the carrier, and an open call at USPS must keep its bytes. After a rollback, the release must finish what this
-// build has accepted.
+// must send those to the carrier, and an open call at USPS must keep its bytes.
 func testConfirmedAddresses(t *testing.T, released string) {
 	sim, h := stack.StartSimulator(t, stack.SimKind), newHistory()
 	// The open call is repeated only after the account's quiet period.
@@ -87,14 +86,4 @@ func testConfirmedAddresses(t *testing.T, released string) {
 	s.Finish(open, http.StatusCreated)
 	require.Contains(t, buy(addressOrders(20)), sent)
 	require.Len(t, sim.Charged(), 11)
-
-	if isPrevious(t, released) {
-		s.Stop()
-		s.Start("api", "serve")
-		accept(addressOrders(30))
-		s.Restart(released)
-		h.requireUnchanged(s)
-		buy(addressOrders(30))
-		require.Len(t, sim.Charged(), 16)
-	}
 }

@@ -67,35 +67,6 @@ func testPendingPayerStaysWithItsCarrier(t *testing.T, released string) {
 	}
 }
 
-// testWorkerUsesNoSkippedAlternative runs the release's worker with this build's API. The worker buys at every kind
-// of account, but never at a choice that the API has skipped.
-func testWorkerUsesNoSkippedAlternative(t *testing.T, released string) {
-	sim := stack.StartSimulator(t, stack.SimKind)
-	s := newUpgraded(t, released, testfile.Temp(t, "carriers.yaml", allKindsYAML(sim)))
-	s.Start("api", "serve")
-	s.Tree = released
-	s.Start("worker")
-	for i, k := range append([]stack.Kind{stack.UPSKind, stack.USPSKind}, stack.Kinds...) {
-		s.Finish(orderAt(100+i, k.Name, k.Service).With("label_format", `"zpl"`).Or("in_order", "ups", "02"), http.StatusCreated)
-	}
-	s.Stop()
-	sim.TakeCalls()
-	s.Run(0, "api", "accounts", "pause", "ups", "--actor=ann", "--why=test")
-	s.Start("worker")
-	s.Tree = stack.Current
-	s.Start("api", "serve")
-	for i, strategy := range []string{"in_order", "cheapest"} {
-		o := orderAt(1+i, "ups", "03").Or(strategy, "fedex", "FEDEX_GROUND").With("failover.alternatives.-1", `{"carrier": "ups-2", "service": "03"}`).
-			With("billing", `{"payer": "third_party", "account": "R5T678", "postal_code": "10001", "country": "US"}`)
-		require.Equal(t, "ups-2", s.Finish(o, http.StatusCreated).Field("carrier"))
-	}
-	firstIsUnfit := orderAt(3, "fedex", "FEDEX_GROUND").Or("cheapest", "ups-2", "02").With("saturday_delivery", "true")
-	require.Equal(t, "ups-2", s.Finish(firstIsUnfit, http.StatusCreated).Field("carrier"))
-	for _, c := range sim.TakeCalls() {
-		require.NotContains(t, c.Path, "fedex")
-	}
-}
-
 // testLostOrderWithASkippedAlternative repeats an order whose label was bought at FedEx before the upgrade, and
 // then lost in a restore. The API now skips FedEx for that order, but no worker may buy a second label.
 func testLostOrderWithASkippedAlternative(t *testing.T, released string) {
@@ -114,9 +85,6 @@ func testLostOrderWithASkippedAlternative(t *testing.T, released string) {
 	repeat := stack.SimKind.Order(1).Or("in_order", "fedex", "FEDEX_GROUND").
 		With("billing", `{"payer": "third_party", "account": "R5T678", "postal_code": "10001", "country": "US"}`)
 	require.Equal(t, http.StatusAccepted, s.Post(repeat).Status)
-	if isPrevious(t, released) {
-		s.Tree = released
-	}
 	s.Start("worker")
 	s.AwaitTrue(`(SELECT settled_by = 'person' FROM label_intents) IS TRUE`)
 	require.Len(t, sim.Charged(), 1)

@@ -41,7 +41,7 @@ func TestUpgradeUSPS(t *testing.T) {
 func testUpgradeUPS(t *testing.T, released string) { upgradeKind(t, released, stack.UPSKind) }
 
 // upgradeKind stores intents in every state with the release, kills it with two calls open, and continues
-// with this build. It then rolls back, if the release is the previous one.
+// with this build. If the release is the previous one, its programs are then started again, and may accept an order but not buy it.
 func upgradeKind(t *testing.T, released string, k stack.Kind) {
 	sim := stack.StartSimulator(t, k)
 	s := newInstallation(t, released, sim.CarriersFile, "WAYBILL_REVIEW_AFTER=1s")
@@ -92,7 +92,15 @@ func upgradeKind(t *testing.T, released string, k stack.Kind) {
 		history.replays[pending] = s.Post(pending)
 		s.Restart(released)
 		history.requireUnchanged(s)
-		s.Finish(k.Order(14), http.StatusCreated)
+		charged, waiting := sim.Charged(), k.Order(14)
+		require.Equal(t, http.StatusAccepted, s.Post(waiting).Status)
+		s.AwaitWaiting(waiting, "worker_outdated")
+		require.Equal(t, charged, sim.Charged())
+
+		s.Tree = stack.Current
+		s.Start("worker")
+		s.Finish(waiting, http.StatusCreated)
+		require.Len(t, sim.Charged(), len(charged)+1)
 	}
 }
 

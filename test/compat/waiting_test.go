@@ -14,8 +14,9 @@ import (
 	"waybill/test/stack"
 )
 
-// testWaitingLabels upgrades with unbilled labels, decisions and a closed month. If the release is the previous one, it then rolls back
-// and upgrades again. Release 0.7.0 stores a row for each waiting label, and later ones only sums.
+// testWaitingLabels upgrades with unbilled labels, decisions and a closed month. The previous release's reconcile then runs
+// between two of this build's runs, as on a host that is upgraded later. Release 0.7.0 stores a row for each waiting label, and
+// later ones only sums.
 func testWaitingLabels(t *testing.T, released string) {
 	s := newInstallation(t, released, stack.StartSimulator(t, stack.SimKind).CarriersFile)
 	s.Query(strings.ReplaceAll(sharedAccountLabels, `(8, 'fedex',`, `

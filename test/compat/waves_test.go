@@ -122,7 +122,9 @@ func testStoppedParcels(t *testing.T, released string) {
 	s.Run(0, "api", "erase", "2", "--actor", "ops", "--why", "request")
 
 	s.migrate()
-	if !isPrevious(t, released) {
+	if isPrevious(t, released) {
+		s.Start("worker")
+	} else {
 		s.Restart(stack.Current)
 	}
 	require.Equal(t, []string{"1"}, s.Query(`SELECT order_id::text FROM labels WHERE void_message <> ''`), "only the erased order loses its text")

@@ -211,9 +211,9 @@ func (w *watched) failOver() func() {
 }
 
 // rollOut runs the previous release alone under the new rules for longer than they need to page, and then replaces it.
+// Orders wait for half a minute, from the migration until the new worker starts.
 func (w *watched) rollOut() func() {
 	w.Tree = stack.Current
-	w.migrate()
 	replaceOldest := func(route *pgrig.Endpoint, program string, args ...string) func() {
 		return func() {
 			w.startVia(route, program, args...)
@@ -222,8 +222,9 @@ func (w *watched) rollOut() func() {
 		}
 	}
 	w.later = map[time.Duration]func(){
-		150 * time.Second: replaceOldest(w.apiRoute, "api", "serve"),
-		210 * time.Second: replaceOldest(w.workerRoute, "worker"),
+		150 * time.Second: w.migrate,
+		165 * time.Second: replaceOldest(w.apiRoute, "api", "serve"),
+		180 * time.Second: replaceOldest(w.workerRoute, "worker"),
 	}
 	return nil
 }

@@ -3,7 +3,9 @@
 package drills
 
 import (
+	"maps"
 	"net/http"
+	"slices"
 	"strconv"
 	"testing"
 	"time"
@@ -40,14 +42,32 @@ func requireAsOrdered(s *site, orders map[stack.Order]string) {
 	s.requireOnce()
 }
 
-// drillAPIFirst runs this build's API with the previous release's worker, and then with both workers.
+// requireRefused places orders, and requires that an outdated worker takes up each of them without a charge.
+func requireRefused(s *site, orders ...stack.Order) {
+	s.T.Helper()
+	before := s.ledger()
+	for _, o := range orders {
+		s.Post(o)
+		s.AwaitWaiting(o, "worker_outdated")
+	}
+	require.Equal(s.T, before, s.ledger())
+}
+
+// drillAPIFirst migrates while the previous release's worker waits for a response that never comes. It then runs this build's API
+// with that worker, which may buy nothing more, and then with both workers.
 func drillAPIFirst(t *testing.T, s *site) {
-	api := s.Running[0]
+	api, open, waiting := s.Running[0], stack.SimKind.Order(2), ordersWithOptions()
 	s.buy(stack.SimKind.Order(1))
+	s.OpenCall(s.a, open, simulator.HangAfterCharge)
 	s.SwitchTo(stack.Current)
 	api.Kill()
 	s.Start("api", "serve")
-	requireAsOrdered(s, ordersWithOptions())
+	requireRefused(s, slices.Collect(maps.Keys(waiting))...)
+	s.AwaitTrue(`(SELECT state <> 'pending' FROM label_intents WHERE order_id = 2)`) // The old worker has given up its call.
+
+	s.Start("worker") // beside the old one
+	s.buy(open)
+	requireAsOrdered(s, waiting)
 
 	// An order that is cancelled during its call ends without a live label.
 	cancelled := stack.SimKind.Order(3)
@@ -70,8 +90,6 @@ func drillAPIFirst(t *testing.T, s *site) {
 	require.Empty(t, s.b.Entries())
 	s.operate(0, "api", "accounts", "resume", "b")
 	s.buy(paused)
-
-	s.Start("worker") // beside the old one
 	require.Equal(t, "expired", s.Finish(expiring, http.StatusUnprocessableEntity).Field("reason"))
 	for id := range 6 {
 		s.buy(stack.SimKind.Order(6 + id))
@@ -100,7 +118,8 @@ func drillWorkersFirst(t *testing.T, s *site) {
 	s.requireDocuments()
 }
 
-// drillRollBack returns to the previous release with parked orders and a call in flight, and upgrades again.
+// drillRollBack returns to the previous release with parked orders and a call in flight, although the manual rules that out.
+// Orders must be accepted and wait, and each must be bought once after the next upgrade.
 func drillRollBack(t *testing.T, s *site) {
 	released := s.Tree
 	s.buy(stack.SimKind.Order(1))
@@ -119,11 +138,14 @@ func drillRollBack(t *testing.T, s *site) {
 	s.operate(0, "api", "accounts", "resume", "a")
 
 	s.Restart(released)
+	require.Equal(t, http.StatusAccepted, s.Post(stack.SimKind.Order(4)).Status)
+	requireRefused(s, append(slices.Collect(maps.Keys(parked)), open, stack.SimKind.Order(4))...)
+	require.Len(t, s.ledger(), 3)
+
+	s.Restart(stack.Current)
 	s.buy(open)
 	s.buy(stack.SimKind.Order(4))
 	requireAsOrdered(s, parked)
-
-	s.Restart(stack.Current)
 	s.buy(stack.SimKind.Order(5))
 	s.requireDocuments()
 	s.requireOnce()
@@ -146,9 +168,10 @@ func drillRecoverBesideRelease(t *testing.T, s *site) {
 	s.Tree = released
 	s.Start("worker")
 	s.AwaitTrue(`(SELECT identity FROM database_lineage) <> ''`)
-	s.Finish(lost, http.StatusCreated)
+	requireRefused(s, lost)
 	s.Tree = stack.Current
 	s.Start("worker")
+	s.Finish(lost, http.StatusCreated)
 	s.requireDocuments()
 	s.requireOnce()
 }

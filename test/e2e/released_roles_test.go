@@ -53,7 +53,7 @@ func upgradeWithRoles(t *testing.T, released, ours version, previous bool) {
 	out, err = ours.run(t, database, "api", "migrate")
 	require.NoError(t, err, out)
 	if previous {
-		u.order(released, 2)
+		u.requireRefused(released, 2)
 	}
 	stopOldWorker()
 	u.begin(ours, "api", "serve")

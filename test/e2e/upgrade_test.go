@@ -14,6 +14,7 @@ import (
 
 	"github.com/stretchr/testify/require"
 
+	"waybill/outbox/query"
 	"waybill/simulator"
 	"waybill/test/rig"
 	"waybill/test/testdb"
@@ -121,6 +122,17 @@ func (u *upgrade) order(b version, n int) {
 	u.awaitCount(0, fmt.Sprintf(`SELECT count(*) FROM label_intents WHERE order_id = %d AND state = 'pending'`, n))
 }
 
+// requireRefused places an order by way of one API, and waits until an outdated worker has been refused it without a call.
+func (u *upgrade) requireRefused(b version, n int) {
+	u.t.Helper()
+	a, err := u.post(u.t.Context(), u.apis[b], orderOf(n))
+	require.NoError(u.t, err)
+	require.Equal(u.t, "202", a.said(), "%s: %s", b.name, a.body)
+	u.awaitCount(1, fmt.Sprintf(`
+		SELECT count(*) FROM label_intents JOIN idempotency_keys USING (caller_id, idem_key)
+		WHERE order_id = %d AND calls = 0 AND lease_token = %s`, n, query.RefusedToken))
+}
+
 // awaitCharges lets the load go on.
 func (u *upgrade) awaitCharges(n int) {
 	u.t.Helper()
@@ -132,9 +144,9 @@ func (u *upgrade) awaitCharges(n int) {
 // apart is where the orders begin that are not a part of the load.
 const apart = 1_000_000
 
-// play takes a service from one build to the other, under load. Clients never stop; each pairing of old and
-// new programs sells a label; every answer of one build is the other's, byte for byte.
-func play(t *testing.T, before, after version) {
+// play takes a service from one build to the other, under load. Clients never stop, and every answer of one build is the other's,
+// byte for byte. Each pairing of old and new programs sells a label, unless the migration makes the old worker outdated.
+func play(t *testing.T, before, after version, outdated bool) {
 	t.Helper()
 	const orders, refused = 160, 5
 	database := testdb.Empty(t)
@@ -157,13 +169,19 @@ func play(t *testing.T, before, after version) {
 
 	out, err = after.run(t, database, "api", "migrate")
 	require.NoError(t, err, out)
-	u.awaitCharges(20) // The old ones alone, on the new tables.
-	u.order(before, apart+1)
+	withOldWorker := u.requireRefused
+	if !outdated {
+		u.awaitCharges(20) // The old ones alone, on the new tables.
+		withOldWorker = u.order
+	}
+	withOldWorker(before, apart+1)
 
 	u.begin(after, "api", "serve")
-	u.order(after, apart+2) // The new API and the old worker.
+	withOldWorker(after, apart+2)
 	u.begin(after, "worker")
 	u.awaitCharges(20) // All of them.
+	u.order(before, apart+1)
+	u.order(after, apart+2)
 	stopOldWorker()
 	u.order(before, apart+3) // The old API and the new worker.
 
@@ -209,7 +227,7 @@ func TestUpgrade(t *testing.T) {
 		t.Parallel()
 		next, err := nextBuild()
 		require.NoError(t, err)
-		play(t, ours, next)
+		play(t, ours, next, false)
 	})
 	t.Run("FromThePreviousRelease", func(t *testing.T) {
 		t.Parallel()
@@ -217,7 +235,7 @@ func TestUpgrade(t *testing.T) {
 		if dir == "" {
 			t.Skip(noPreviousRelease)
 		}
-		play(t, version{name: "old", dir: dir}, ours)
+		play(t, version{name: "old", dir: dir}, ours, true)
 	})
 }
 
