@@ -1334,6 +1334,7 @@ CREATE TABLE public.recoveries (
     check_labels integer DEFAULT 0 NOT NULL,
     prepared boolean DEFAULT false NOT NULL,
     witnessed boolean DEFAULT false NOT NULL,
+    unreported boolean DEFAULT false NOT NULL,
     CONSTRAINT recoveries_ended CHECK ((((ended_at IS NULL) = (ended_by IS NULL)) AND ((ended_at IS NULL) = (ended_why IS NULL)))),
     CONSTRAINT recoveries_lost CHECK ((lost_since <= began_at))
 );

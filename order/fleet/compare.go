@@ -30,7 +30,7 @@ type Disagreement struct {
 func (d Disagreement) Remedy() string {
 	switch d.Subject {
 	case Version:
-		return "Finish the upgrade or the rollback."
+		return "Finish the upgrade."
 	case DocumentStore:
 		return "Give every API and worker the same WAYBILL_DOCUMENT_STORE."
 	default:

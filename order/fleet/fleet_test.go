@@ -118,11 +118,10 @@ func TestAWorkerOfSchema49IsOutdated(t *testing.T) {
 	require.Equal(t, []string{"a", "b"}, running.EarlierAccounts)
 }
 
-func TestAWorkerOfSchema64To97IsOutdated(t *testing.T) {
+func TestAWorkerOfSchema64To103IsOutdated(t *testing.T) {
 	t.Parallel()
 	db := testdb.New(t)
 	testdb.Exec(t, db, `
-		UPDATE installation SET name = ''; -- The previous release's workers can use only a database that it has created.
 		INSERT INTO processes (process_id, program, version, release, host, accounts, defaults, document_store, webhook_networks, started_at)
 		SELECT gen_random_uuid(), 'worker', version, release, '', jsonb_build_object(account, '{}'::jsonb), '', '', '{}', started_at
 		FROM (VALUES
@@ -139,8 +138,10 @@ func TestAWorkerOfSchema64To97IsOutdated(t *testing.T) {
 		) AS workers (account, version, release, started_at)`)
 	running, err := Read(t.Context(), db)
 	require.NoError(t, err)
-	require.Len(t, running.Processes, 3)
-	require.Equal(t, []string{"old image", "old numbered", "old package", "old release", "old release renamed", "old renamed", "old second release"}, running.EarlierAccounts)
+	require.Len(t, running.Processes, 1)
+	require.Equal(t, []string{
+		"old image", "old numbered", "old package", "old release", "old release renamed", "old renamed", "old second release", "previous", "previous renamed",
+	}, running.EarlierAccounts)
 }
 
 func TestOnlyWorkersReportWebhookNetworks(t *testing.T) {

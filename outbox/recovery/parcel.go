@@ -88,7 +88,7 @@ var Join = `
 				OFFSET 0
 			) AS superseded,
 			` + checking("c.label_version > i.label_version OR c.parcel_no IS NOT NULL") + ` OR ` + query.EarlierUnfinished(AbandonedSQL) + `
-				OR EXISTS (SELECT FROM recoveries AS r WHERE ` + unreportedSQL + `) AS undecided,
+				OR EXISTS (SELECT FROM recoveries WHERE unreported) AS undecided,
 			` + checking("c.reference = i.reference") + ` AS locating,
 			(
 				SELECT ARRAY[c.carrier, c.account] FROM recovery_checks AS c

@@ -88,7 +88,7 @@ func (p Planner) Advance(ctx context.Context) (n int, err error) {
 	var asking, busy bool
 	err = p.Txn.DB.QueryRow(reading, `
 		SELECT EXISTS (SELECT FROM unconfirmed_restart WHERE ask_until = 'infinity'),
-			EXISTS (SELECT FROM recoveries WHERE NOT prepared) OR EXISTS (SELECT FROM recovery_intents WHERE stage <> 'done')
+			EXISTS (SELECT FROM recoveries WHERE NOT prepared OR unreported) OR EXISTS (SELECT FROM recovery_intents WHERE stage <> 'done')
 			OR EXISTS (SELECT FROM recovery_checks WHERE result IS NULL)`,
 	).Scan(&asking, &busy)
 	if err == nil && asking {
@@ -131,7 +131,7 @@ func (p Planner) prepare(ctx context.Context, tx pgx.Tx) (int, error) {
 		return int(tag.RowsAffected()), err
 	}
 	rows, _ := tx.Query(ctx, `
-		WITH r AS (UPDATE recoveries SET prepared = true WHERE NOT prepared AND NOT witnessed RETURNING recovery_id, began_at, ended_at, check_labels)
+		WITH r AS (UPDATE recoveries SET prepared = true WHERE NOT prepared RETURNING recovery_id, began_at, ended_at, check_labels)
 		SELECT r.recovery_id, l.intent_id, l.label_version, l.reference, l.carrier, l.account
 		FROM r, LATERAL (SELECT * FROM labels ORDER BY label_id DESC LIMIT r.check_labels) AS l
 		WHERE r.ended_at IS NULL AND l.void_state = 'none' AND l.bought_at BETWEEN r.began_at - $1::interval AND r.began_at`, voidWindow)

@@ -48,9 +48,6 @@ const questionJoin = `
 		LIMIT 1
 	) AS question ON true`
 
-// unreportedSQL is true for a recovery r that a carrier's label has begun, until the loss has been reported to the lineage.
-const unreportedSQL = `r.witnessed AND NOT r.prepared`
-
 // QueueMatch hands a label that a question has found to a recovery, which from then on concerns the order. That is the latest
 // recovery since the restart. If there is none, the label has revealed the loss, and begins a recovery that has ended before
 // any order was accepted. Such a recovery concerns only the orders whose label has been found.
@@ -65,11 +62,12 @@ func QueueMatch(batch *pgx.Batch, intentID uuid.UUID, found Answer) {
 			WHERE i.intent_id = $2 AND r.recovery_id > coalesce(i.recovery_id, 0) AND r.began_at >= `+doubtSQL+`
 			ORDER BY r.recovery_id DESC LIMIT 1
 		), begun AS (
-			INSERT INTO recoveries (witnessed, lost_since, began_by, began_why, ended_at, ended_by, ended_why)
-			SELECT true, least(now(), (SELECT lost_since FROM unconfirmed_restart)), '', '', 'epoch', '', '' WHERE NOT EXISTS (SELECT FROM latest)
+			INSERT INTO recoveries (witnessed, unreported, prepared, lost_since, began_by, began_why, ended_at, ended_by, ended_why)
+			SELECT true, true, true, least(now(), (SELECT lost_since FROM unconfirmed_restart)), '', '', 'epoch', '', ''
+			WHERE NOT EXISTS (SELECT FROM latest)
 			RETURNING recovery_id
 		), reported_again AS (
-			UPDATE recoveries SET prepared = false WHERE witnessed AND recovery_id IN (TABLE latest)
+			UPDATE recoveries SET unreported = true WHERE witnessed AND recovery_id IN (TABLE latest)
 		)
 		INSERT INTO recovery_checks (check_id, recovery_id, intent_id, label_version, reference, carrier, account, due_at, expires_at, result, tracking_no)
 		SELECT $1, (TABLE latest UNION ALL TABLE begun), intent_id, label_version, reference, $3, $4, now(), now(), $5, $6
@@ -83,8 +81,8 @@ func (Planner) report(ctx context.Context, tx pgx.Tx) (int, error) {
 	var lostSince *time.Time
 	err := tx.QueryRow(ctx, `
 		WITH reported AS (
-			UPDATE recoveries AS r SET prepared = true
-			WHERE `+unreportedSQL+` AND (r.began_at < now() - $1::interval OR NOT EXISTS (
+			UPDATE recoveries AS r SET unreported = false
+			WHERE r.unreported AND (r.began_at < now() - $1::interval OR NOT EXISTS (
 				SELECT FROM recovery_checks AS c JOIN label_intents AS i USING (intent_id)
 				WHERE c.result IN ('live', 'voided') AND c.recovery_id = r.recovery_id
 					AND i.finished_at IS NULL AND i.settled_by IS DISTINCT FROM 'person'

@@ -85,6 +85,7 @@ func checkNoneWaiting(ctx context.Context, r *report, pool *pgxpool.Pool) {
 // checkFile shows what starting a process with the file would change.
 func checkFile(ctx context.Context, r *report, pool *pgxpool.Pool, carriers *catalog.Catalog, running fleet.Snapshot) {
 	const name = "carriers.yaml"
+	fleet.RequestDeclarations(ctx, carriers) // The check of each account reports a connector that does not respond.
 	plan, err := accountid.Preview(ctx, pool, fleet.AccountsOf(carriers))
 	if errors.Is(err, accountid.ErrAmbiguous) || errors.Is(err, accountid.ErrCrossing) {
 		r.check(name, err, `No API or worker starts with this file. "waybill accounts list" shows the ids.`)
@@ -107,7 +108,7 @@ func checkFile(ctx context.Context, r *report, pool *pgxpool.Pool, carriers *cat
 			"It keeps its work, pause and spend. If it is another account, give it a new id.")
 	}
 	for _, c := range plan.Crossings {
-		r.warn(name, fmt.Sprintf("this file changes account %s from %s to %s, so it becomes the account with the id %s", c.Name, c.From, c.To, c.ToID),
+		r.warn(name, fmt.Sprintf("the next start changes account %s from %s to %s, so it becomes the account with the id %s", c.Name, c.From, c.To, c.ToID),
 			"Its unfinished orders stay with the id "+c.FromID+". Cancel them, or keep the former entry under another name.")
 	}
 	for _, s := range plan.Suspects {

@@ -7,8 +7,9 @@ CREATE TABLE unconfirmed_restart (
     ask_until  timestamptz NOT NULL DEFAULT 'infinity'
 );
 
--- True if a carrier's label, and not an operator, has begun the recovery.
-ALTER TABLE recoveries ADD COLUMN witnessed boolean NOT NULL DEFAULT false;
+-- witnessed is true if a carrier's label, and not an operator, has begun the recovery. unreported is true until that loss has
+-- stopped all purchases.
+ALTER TABLE recoveries ADD COLUMN witnessed boolean NOT NULL DEFAULT false, ADD COLUMN unreported boolean NOT NULL DEFAULT false;
 
 -- Every role that finishes orders reads the new tables, including one that was set up from deploy/reconcile-grants.sql.
 DO $$

@@ -1,6 +1,6 @@
 -- Workers of 0.8.0, which declare waybill.worker_schema = 98, and older ones get no new lease. A lease that one of them already
--- holds stays valid. Such a worker would accept another recipient's label, buy while the carriers are still being asked about
--- the order, leave called_credentials unchanged, and leave the installation's name out of a carrier key.
+-- holds stays valid. Such a worker would accept another recipient's label, buy without asking the carriers after a restart,
+-- leave called_credentials unchanged, and leave the installation's name out of a carrier key.
 
 -- Processes before 0.6.0 record no release.
 CREATE OR REPLACE VIEW outdated_workers AS
