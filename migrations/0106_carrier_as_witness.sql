@@ -28,6 +28,6 @@ BEGIN
         WHERE c.oid = 'database_lineage'::regclass AND a.grantee <> c.relowner AND a.privilege_type = 'INSERT'
     LOOP
         EXECUTE 'GRANT SELECT, INSERT, UPDATE ON unconfirmed_restart TO ' || name;
-        EXECUTE 'GRANT INSERT ON recoveries TO ' || name;
+        EXECUTE 'GRANT INSERT, UPDATE (unreported) ON recoveries TO ' || name;
     END LOOP;
 END $$;

@@ -423,7 +423,7 @@ func TestANewDatabaseAdoptsTheLostInstallationsName(t *testing.T) {
 			reference := r.order(early).Reference
 			r.order(late)
 			r.putBack()
-			r.exec(`UPDATE installation SET name = 'A0A0A0', named_at = now()`)
+			r.exec(`UPDATE installation SET name = 'A0A0A0', named_at = now() + interval '1 second'`)
 			r.submit(early)
 			begin := func(reference string) error {
 				return recoveries(r.box).Begin(t.Context(), recovery.Restore{LostSince: r.savedAt, Actor: "ops", Why: "a test", Reference: reference})

@@ -90,7 +90,7 @@ func (r *run) checkLookup(ctx context.Context) (time.Duration, bool) {
 		return 0, false
 	}
 	label, lag, err := r.await(ctx, &r.lookup)
-	if err == nil && r.remoteID != "" {
+	if err == nil && r.remoteID != "" && !r.byKey() {
 		err = r.checkLookupByReference(ctx)
 	}
 	found := "found"

@@ -76,7 +76,7 @@ var (
 		`INSERT, UPDATE ON label_tracking`,
 		`SELECT, INSERT, UPDATE ON tracking_accounts`,
 		`INSERT, UPDATE, DELETE ON recovery_intents, recovery_checks`,
-		`INSERT, UPDATE (prepared) ON recoveries`,
+		`INSERT, UPDATE (prepared, unreported) ON recoveries`,
 		`INSERT, UPDATE ON unconfirmed_restart`,
 		`SELECT, UPDATE (failures, rests_until, disabled_at) ON webhook_endpoints`,
 	})
