@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"math"
 	"slices"
 	"testing"
 	"time"
@@ -18,6 +19,7 @@ import (
 	"waybill/outbox/machine"
 	"waybill/outbox/purchase"
 	"waybill/outbox/query"
+	"waybill/outbox/recovery"
 	"waybill/test/testdb"
 )
 
@@ -57,6 +59,36 @@ func TestNoStepReadsTheBacklog(t *testing.T) {
 			require.Greater(t, len(plans), 100)
 			worst := slices.MaxFunc(plans, func(a, b testdb.Plan) int { return a.Buffers - b.Buffers })
 			require.LessOrEqual(t, worst.Buffers, maxBuffers, worst.Text)
+		})
+	}
+}
+
+// Once a database has had a recovery, every claim also reads its parcel's other versions.
+func TestANewOrderReadsNoHistoryAfterARestore(t *testing.T) {
+	t.Parallel()
+	for name, prepare := range map[string]func(*planBundle){
+		"NoStatistics": func(*planBundle) {},
+		"Tiny":         func(b *planBundle) { b.exec(`VACUUM ANALYZE`) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b := setupPlans(t)
+			b.everyStep()
+			prepare(b)
+			for range 4 {
+				b.addHistory()
+			}
+			b.box.NewChecker(b.buyer.Accounts)
+			b.recover(b.clock())
+			require.NoError(t, recoveries(b.box).DeclareRepeated(t.Context(), recovery.Repeated{AllCallers: true, Actor: "ops", Why: "a test"}))
+			testdb.Exec(t, b.explained, `DISCARD PLANS`)
+			first, least := submission(), math.MaxInt
+			for n := range int32(8) { // The cheapest round has met no reset of the catalog caches.
+				b.plans()
+				require.NoError(t, b.work(b.accept(version(first, n+1)).IntentID))
+				least = min(least, slices.MaxFunc(b.plans(), func(a, b testdb.Plan) int { return a.Buffers - b.Buffers }).Buffers)
+			}
+			require.LessOrEqual(t, least, 2*maxBuffers)
 		})
 	}
 }

@@ -80,20 +80,26 @@ func ShareParcel(a, b string) string {
 		a, b, SameOrder(a, b))
 }
 
+// SameCaller is the SQL condition that rows a and b have one caller, for use beside [SameOrder]. No index can serve this form. With
+// stale statistics, Postgres would otherwise read the index entries of all the caller's orders too.
+func SameCaller(a, b string) string {
+	return fmt.Sprintf(`%s.caller_id IS NOT DISTINCT FROM %s.caller_id`, a, b)
+}
+
 // OtherVersion is true if the caller of an intent i has ordered a version o of its parcel that compares
 // as given, such as "<" for an earlier one, and meets the condition.
 func OtherVersion(i, comparison, condition string) string {
 	return fmt.Sprintf(`EXISTS (
 		SELECT FROM label_intents AS o
-		WHERE %s AND o.label_version %s %[3]s.label_version AND o.caller_id = %[3]s.caller_id AND %s
+		WHERE %s AND o.label_version %s %s.label_version AND %s AND %s
 		OFFSET 0
-	)`, SameParcel("o", i), comparison, i, condition)
+	)`, SameParcel("o", i), comparison, i, SameCaller("o", i), condition)
 }
 
 // LaterVersion is true if the caller of an intent i has ordered a later version of any of its parcels.
 var LaterVersion = `EXISTS (
 	SELECT FROM all_intents AS o
-	WHERE ` + ShareParcel("o", "i") + ` AND o.label_version > i.label_version AND o.caller_id = i.caller_id
+	WHERE ` + ShareParcel("o", "i") + ` AND o.label_version > i.label_version AND ` + SameCaller("o", "i") + `
 	OFFSET 0
 )`
 

@@ -72,7 +72,7 @@ func isNew(firstSent string) string {
 				AND NOT EXISTS (SELECT FROM first_sent_conflicts AS x WHERE x.caller_id = i.caller_id AND ` + distrustsSQL + `)
 				AND (i.label_version = 1 OR EXISTS (
 					SELECT FROM all_intents AS o
-					WHERE ` + query.SameParcel("o", "i") + ` AND o.label_version = i.label_version - 1 AND o.caller_id = i.caller_id
+					WHERE ` + query.SameParcel("o", "i") + ` AND o.label_version = i.label_version - 1 AND ` + query.SameCaller("o", "i") + `
 						AND (o.finished OR (SELECT c.cancelled_by IS NOT NULL FROM label_intents AS c WHERE c.intent_id = o.intent_id))
 					OFFSET 0
 				))
