@@ -9,6 +9,12 @@ import (
 // or permissions.
 var ErrSearchRefused = errors.New("the carrier does not allow this account to search")
 
+// ErrSearchThrottled is wrapped by the error of a search that has met a rate limit which does not apply to purchases.
+var ErrSearchThrottled = errors.New("the carrier limits this account's searches")
+
+// ErrRecipientUnknown is wrapped by the error of a lookup or a search that has found a label, but could not yet read its recipient.
+var ErrRecipientUnknown = errors.New("a label was found, but its recipient could not be read")
+
 // Searcher is a carrier that can show that a lost purchase was sold, but never that it was not.
 type Searcher interface {
 	Carrier

@@ -152,6 +152,19 @@ func TestALabelThatTheCarrierNoLongerPrintsIsAMatch(t *testing.T) {
 	require.NotEmpty(t, r.lostReason())
 }
 
+func TestALabelWhoseRecipientCannotBeReadYetIsAMatch(t *testing.T) {
+	t.Parallel()
+	r := setupRestore(t, map[string]carrier.Capabilities{"sim": reprinting})
+	r.search()
+	id := r.loseWaiting()
+	r.sellers["sim"].findErr = carrier.ErrRecipientUnknown
+	requireSnooze(t, r.work(id))
+	r.sellers["sim"].findErr = nil
+	r.drain()
+	r.requireLedger(1, "T1")
+	require.Equal(t, machine.Purchased, r.intent(id).State)
+}
+
 func TestAfterAHarmlessRestartOrdersSell(t *testing.T) {
 	t.Parallel()
 	for name, caps := range askable {
@@ -316,9 +329,10 @@ func TestAThrottledQuestionIsRepeatedAFewTimes(t *testing.T) {
 	t.Run("AndThenTheOrderSells", func(t *testing.T) {
 		t.Parallel()
 		r := setupRestore(t, map[string]carrier.Capabilities{"sim": reprinting})
-		r.sellers["sim"].findErr = throttled
+		r.sellers["sim"].findErr = carrier.ErrSearchThrottled
 		r.restart()
 		require.Equal(t, machine.Purchased, r.order(submission()).State)
+		require.Equal(t, 4, r.sellers["sim"].finds)
 	})
 }
 

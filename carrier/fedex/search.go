@@ -102,6 +102,9 @@ func (a *Adapter) track(ctx context.Context, reference, referenceType, begin, en
 	if err != nil {
 		return nil, fmt.Errorf("tracking by reference: %w", err)
 	}
+	if answer.Status == http.StatusTooManyRequests {
+		return nil, carrier.ErrSearchThrottled
+	}
 	return readTracking(answer)
 }
 

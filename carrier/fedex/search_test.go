@@ -88,6 +88,7 @@ func TestSearchResponses(t *testing.T) {
 			require.Equal(t, tt.err != "", err != nil, err)
 			require.Equal(t, tt.err == inconclusive, errors.Is(err, carrier.ErrInconclusive))
 			require.Equal(t, tt.err == refused, errors.Is(err, carrier.ErrSearchRefused))
+			require.Equal(t, tt.status == http.StatusTooManyRequests, errors.Is(err, carrier.ErrSearchThrottled))
 			require.NotErrorAs(t, err, new(*carrier.AccountError))
 		})
 	}

@@ -49,7 +49,7 @@ func (a *Adapter) askRecipients(ctx context.Context, q carrier.Query, labels []c
 		err = answer.Err()
 	}
 	if err != nil {
-		return nil, searchError(fmt.Errorf("a label was found, but tracking could not show its recipient: %w", err))
+		return nil, fmt.Errorf("%w: %w", carrier.ErrRecipientUnknown, searchError(err))
 	}
 	var body trackingResponse
 	answer.Decode(&body) // A refusal or a miss names no package.

@@ -58,6 +58,8 @@ func searchError(err error) error {
 		return err
 	case refusal.Fault == carrier.BadCredentials:
 		return fmt.Errorf("%w: %s", carrier.ErrSearchRefused, err.Error())
+	case refusal.Fault == carrier.Throttled:
+		return fmt.Errorf("%w: %s", carrier.ErrSearchThrottled, err.Error())
 	default:
 		return errors.New(err.Error())
 	}

@@ -27,7 +27,8 @@ func AskAgain(p Progress, reason Reason) Conclusion {
 // false if the order is now to be bought, which it is after any failure but a throttle.
 func ConcludeQuestion(p Progress, account string, failure error) (Conclusion, bool) {
 	e, _ := errors.AsType[*carrier.AccountError](failure)
-	if e == nil || e.Fault != carrier.Throttled || p.QuestionThrottles >= maxQuestionThrottles {
+	throttled := e != nil && e.Fault == carrier.Throttled || errors.Is(failure, carrier.ErrSearchThrottled)
+	if !throttled || p.QuestionThrottles >= maxQuestionThrottles {
 		return ConcludeIdle(p)
 	}
 	c := AskAgain(p, AskedToWait)

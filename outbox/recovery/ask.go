@@ -70,6 +70,9 @@ func (s sought) ask(ctx context.Context, account carrier.Carrier, observe func(c
 		found, err = account.Find(ctx, s.query)
 		observe(ctx, err)
 	}
+	if s.own && s.awaited && errors.Is(err, carrier.ErrRecipientUnknown) { // The purchase path compares the recipient before it takes the label.
+		found, err = []carrier.Label{{Reference: s.query.Reference}}, nil
+	}
 	if err != nil {
 		return Answer{result: unknown}, err
 	}
