@@ -18,6 +18,36 @@ import (
 	"waybill/test/testdb"
 )
 
+// An API that starts before the workers cannot know yet whether the restart was a restore.
+func TestACancellationWaitsForAWorkerToCheckARestart(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct {
+		history string
+		want    machine.State
+	}{
+		"Checked":                  {`SELECT`, machine.Rejected},
+		"Restarted":                {`UPDATE database_lineage SET place = place || '{"started_at": "2020-01-01T00:00:00Z"}'`, machine.Pending},
+		"BeforeAnyWorker":          {`DELETE FROM database_lineage; UPDATE installation SET named_at = now()`, machine.Rejected},
+		"RestartedBeforeAnyWorker": {`DELETE FROM database_lineage; UPDATE installation SET named_at = '2020-01-01'`, machine.Pending},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			detect := func(c *Config) { c.DetectLostCommits = true }
+			b := setup(t, blind, detect)
+			_, id := b.accepted()
+			require.NoError(t, b.box.CheckCommits(t.Context()))
+			b.exec(tt.history)
+			require.Equal(t, tt.want, b.cancel(id).State)
+
+			b = setupOn(t, b.db, b.carrier, detect)
+			require.NoError(t, b.box.CheckCommits(t.Context()))
+			require.NoError(t, b.work(id))
+			require.Equal(t, machine.Rejected, b.row(id).State)
+			require.Zero(t, b.carrier.callCount())
+		})
+	}
+}
+
 func TestLostCommitsHoldPurchases(t *testing.T) {
 	t.Parallel()
 	const (

@@ -468,5 +468,6 @@ func TestABackupKeepsItsName(t *testing.T) {
 
 	r.exec(`UPDATE installation SET named_at = now(), adopted = false`)
 	require.ErrorIs(t, begin(2*time.Hour, ""), recovery.ErrNeedsReference, "it could be a replacement that has bought a label")
-	require.NoError(t, begin(2*time.Hour, referenceOf(s)), "an operator who is unsure gives an earlier time")
+	require.ErrorIs(t, begin(2*time.Hour, referenceOf(s)), recovery.ErrNeedsReference, "that label may be the newest in the carrier's portal")
+	require.NoError(t, begin(0, ""))
 }

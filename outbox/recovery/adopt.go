@@ -18,15 +18,15 @@ import (
 // The refusals of a recovery whose labels would have other references than those that it looks up.
 var (
 	ErrNeedsReference = errors.New("a new database has other references than the one that it replaces, and would buy the lost labels again. " +
-		"Add --reference with the reference of any label from before the loss, which starts with WB and is shown on the label, in the " +
-		"carrier's portal and on invoices. If this database is a restored backup, you can give a later --lost-since instead")
+		"Add --reference with the reference of any label from before that time, which starts with WB and is shown on the label, in the " +
+		"carrier's portal and on invoices. If this database is a restored backup, give that time as --lost-since instead")
 	ErrNotAReference = errors.New("--reference is mistyped, or is not a reference of Waybill's, which has 28 capital letters and digits and starts with WB")
 	ErrOtherName     = errors.New("--reference belongs to another installation. This database is older than the time in --lost-since, " +
 		"so it is the restored backup and keeps its references: leave out --reference")
 )
 
 // adoptName gives a database that replaces a lost one that installation's name. A restored backup has the name already. A database
-// that was created after the loss began may be either, whatever it has done since, so only a reference can tell.
+// that was created after the loss began may be either, whatever it has done since, so it needs an older reference or a later time.
 func adoptName(ctx context.Context, tx pgx.Tx, r Restore) (changed bool, _ error) {
 	var own query.Installation
 	var createdAt *time.Time
@@ -39,12 +39,12 @@ func adoptName(ctx context.Context, tx pgx.Tx, r Restore) (changed bool, _ error
 	reference := invoice.OurReference(strings.ToUpper(r.Reference))
 	lost := query.InstallationOf(reference)
 	switch {
-	case r.Reference == "" && createdAt != nil && !adopted:
+	case r.Reference != "" && (reference == "" || query.Mistyped(reference)):
+		return false, ErrNotAReference
+	case createdAt != nil && !adopted && (r.Reference == "" || lost == own):
 		return false, fmt.Errorf("this database was created at %s, after --lost-since: %w", createdAt.UTC().Format(time.RFC3339), ErrNeedsReference)
 	case r.Reference == "":
 		return false, nil
-	case reference == "", query.Mistyped(reference):
-		return false, ErrNotAReference
 	case lost != own && createdAt == nil:
 		return false, ErrOtherName
 	}

@@ -27,6 +27,12 @@ func queueUnconfirmed(batch *pgx.Batch, e evidence) {
 		WHERE u.started_at <> $1`, e.now.place.StartedAt, e.last.seenAt, e.changed())
 }
 
+// MayBeLostSQL is true if the database may have lost commits, or if no worker has checked the server since it restarted. Before
+// the first check, the server has restarted if it is younger than the installation.
+const MayBeLostSQL = `coalesce(
+	(SELECT lost_reason <> '' OR (place ->> 'started_at')::timestamptz <> pg_postmaster_start_time() FROM database_lineage),
+	(SELECT named_at BETWEEN 'epoch' AND pg_postmaster_start_time() FROM installation))`
+
 // RaiseSold is [Raise] for a carrier that has a label for an order which this database has not sent.
 func RaiseSold(ctx context.Context, tx pgx.Tx, lostSince time.Time) error {
 	return Raise(ctx, tx, soldAlready.text+lastHeartbeat+lostSince.UTC().Format(time.RFC3339))

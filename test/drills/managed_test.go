@@ -184,9 +184,7 @@ func (m *managed) holds(lost stack.Order, command string) {
 	require.Contains(m.T, m.Run(0, "api", "recovery", "status"), "\n    waybill recovery "+command)
 	require.Contains(m.T, m.doctor(), "FAIL  lineage: purchases are stopped")
 
-	// The time is earlier than the database, so only a reference shows that it replaces no other.
-	m.operate(0, "api", "recovery", "begin", "--lost-since", time.Now().Add(-time.Hour).Format(time.RFC3339),
-		"--reference", m.Query(`SELECT reference FROM label_intents LIMIT 1`)[0])
+	m.operate(0, "api", "recovery", "begin", "--lost-since", m.Query(`SELECT to_json(named_at) #>> '{}' FROM installation`)[0])
 	require.Equal(m.T, m.config.store != nil, strings.Contains(m.Run(0, "api", "recovery", "status"), "waybill documents take-over"))
 	m.Finish(lost, http.StatusCreated)
 	require.Equal(m.T, ledger, m.ledger())

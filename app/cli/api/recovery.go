@@ -93,7 +93,7 @@ func (c repeatedCommand) Run(p *command.Process) error {
 	return withRecovery(p, c.Database, func(store recovery.Store) error {
 		err := store.DeclareRepeated(p.Ctx, recovery.Repeated{CallerID: c.Caller, AllCallers: c.All, Actor: c.Actor, Why: reason(p, c.Why)})
 		if err == nil {
-			fmt.Fprintf(p.Stderr, "New orders of %s are now bought after one question to the carriers. Earlier orders stay protected, and the recovery stays open.\n",
+			fmt.Fprintf(p.Stderr, "New orders of %s now ask the carriers only once before they are bought. Earlier orders stay protected, and the recovery stays open.\n",
 				cmp.Or(c.Caller, "all callers"))
 		}
 		return err

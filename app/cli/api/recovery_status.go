@@ -53,7 +53,8 @@ func printRestart(p *command.Process, store recovery.Store) error {
 	restart, err := store.Restart(p.Ctx)
 	if restart != nil {
 		fmt.Fprintf(p.Stdout, "The database server restarted at %s, and no witness has confirmed its commits. Orders ask the carriers for lost labels,\n"+
-			"but are bought if a carrier does not respond. Only if a backup was restored, run \"waybill recovery begin --lost-since %s\".\n\n",
+			"but are bought if a carrier does not respond. Only if this database is a restored backup, run\n"+
+			"\"waybill recovery begin --lost-since %s --why TEXT\".\n\n",
 			stamp(restart.StartedAt), stamp(restart.LostSince))
 	}
 	return err
@@ -134,7 +135,7 @@ func printProblems(table command.Table, s recovery.Status) {
 	}
 }
 
-// printNewOrders says which orders count as new, and so wait only for one question to the carriers.
+// printNewOrders says which orders count as new, and so ask the carriers only once.
 func printNewOrders(out io.Writer, s recovery.Status) {
 	fmt.Fprintf(out, "\nOrders with a first_sent_at after %s count as new.\n", stamp(s.BeganAt.Add(recovery.ClockSkew)))
 	for _, c := range s.Conflicts {

@@ -15,6 +15,7 @@ import (
 	"waybill/outbox/recovery"
 	"waybill/outbox/settle"
 	"waybill/storage/accountid"
+	"waybill/storage/lineage"
 )
 
 // Row is the stored state of an intent whose key is locked.
@@ -170,6 +171,6 @@ func (r *Row) columns() columns.List {
 
 // queueReadLostCommits reads whether the database may have lost commits.
 func queueReadLostCommits(batch *pgx.Batch, lost *bool) {
-	batch.Queue(`SELECT EXISTS (SELECT FROM database_lineage WHERE lost_reason <> '')`).
+	batch.Queue(`SELECT ` + lineage.MayBeLostSQL).
 		QueryRow(func(row pgx.Row) error { return row.Scan(lost) })
 }
