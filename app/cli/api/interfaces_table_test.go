@@ -344,7 +344,7 @@ var orderOperations = []operation{
 		command: `recovery begin --lost-since 2015-01-01T00:00:00Z --actor ann --why <2000>`,
 	},
 	{
-		name: "declare orders repeated", says: `New orders of shop are now bought at once`, stores: "recovery.repeated",
+		name: "declare orders repeated", says: `New orders of shop now ask the carriers only once`, stores: "recovery.repeated",
 		command: `recovery repeated --caller shop --actor ann --why w`,
 		console: `POST /recovery/repeated caller=shop&seen=<recovery>&why=w`,
 	},
