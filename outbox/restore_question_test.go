@@ -122,6 +122,10 @@ func TestNothingIsBoughtBetweenAMatchAndItsReport(t *testing.T) {
 	r.exec(`UPDATE recoveries SET began_at = began_at - interval '11 seconds'`)
 	r.must(r.box.AdvanceRecovery(t.Context()))
 	require.NotEmpty(t, r.lostReason())
+
+	// The worker learns of the report only at its next check of the lineage.
+	requireSnooze(t, r.work(r.submit(submission())))
+	require.Len(t, r.ledger.labels, 1)
 }
 
 func TestAMatchThatCannotBePrintedNeedsReview(t *testing.T) {

@@ -29,7 +29,7 @@ type Standing struct {
 	Cleared  []int
 
 	// Superseded is true if the parcel has a later version, or is part of a lost label. Undecided is true
-	// while that is being checked, an earlier version is unfinished, or a loss is about to be reported.
+	// while that is being checked, an earlier version is unfinished, or a loss has been found that the workers may not know of yet.
 	Superseded, Undecided bool
 
 	// Locating is true while other accounts are asked for the intent's own label. Found holds the id and
@@ -88,7 +88,7 @@ var Join = `
 				OFFSET 0
 			) AS superseded,
 			` + checking("c.label_version > i.label_version OR c.parcel_no IS NOT NULL") + ` OR ` + query.EarlierUnfinished(AbandonedSQL) + `
-				OR EXISTS (SELECT FROM recoveries WHERE unreported) AS undecided,
+				OR EXISTS (SELECT FROM recoveries WHERE unreported) OR EXISTS (SELECT FROM database_lineage WHERE lost_reason <> '') AS undecided,
 			` + checking("c.reference = i.reference") + ` AS locating,
 			(
 				SELECT ARRAY[c.carrier, c.account] FROM recovery_checks AS c

@@ -70,6 +70,9 @@ func (b behaviour) observeScript(t *testing.T, tree string) {
 	s.Restart(tree)
 	invoice := stack.InvoiceFor(t, "2015-03-09", s.Finish(stack.SimKind.Order(1), http.StatusCreated))
 	s.Query(`UPDATE labels SET bought_at = '2015-03-02T12:00:00Z' RETURNING ''`)
+	if tree == stack.Current { // The installation must be older than its label, or a recovery takes it for a replacement.
+		s.Query(`UPDATE installation SET named_at = '2015-01-01' RETURNING ''`)
+	}
 	value := func(name string) string {
 		if name == "FINDING" {
 			return strings.Join(s.Query(`SELECT finding_id FROM findings`), " ")
