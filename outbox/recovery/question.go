@@ -43,8 +43,9 @@ const questionJoin = `
 			FROM carrier_calls AS c, LATERAL (SELECT c.kind = 'find' AND c.choice_carrier = i.carrier AND c.recorded_at >= doubt.since) AS q (question)
 			WHERE c.intent_id = i.intent_id
 		) AS timeline
-		WHERE doubt.since > coalesce(loss.began_at, '-infinity') AND (timeline.asked OR timeline.sighted) IS NOT TRUE
-			AND NOT EXISTS (SELECT FROM risked_calls AS risk WHERE risk.intent_id = i.intent_id OFFSET 0)
+		WHERE (timeline.asked OR timeline.sighted) IS NOT TRUE AND CASE -- Ordinary running reads neither table.
+			WHEN doubt.since > coalesce(loss.began_at, '-infinity') THEN NOT EXISTS (SELECT FROM risked_calls AS risk WHERE risk.intent_id = i.intent_id OFFSET 0)
+		END
 		LIMIT 1
 	) AS question ON true`
 
