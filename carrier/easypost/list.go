@@ -20,12 +20,10 @@ const (
 	// pageSize is the most that EasyPost gives [documented].
 	pageSize = 100
 
-	// maxPages bounds a look-up: whoever has bought more labels than this many pages hold is told
-	// that it cannot be answered, never that there is none.
+	// maxPages bounds a lookup. If the list has more pages, the lookup fails instead of reporting a miss.
 	maxPages = 200
 
-	// reach is how long before the shipment that we know of another one of its reference may have been
-	// made, if we are not told: as far back as EasyPost goes by itself.
+	// reach is how far before a known shipment the list begins if the query has no start time. It is EasyPost's default range.
 	reach = 31 * 24 * time.Hour
 
 	// slack is by how much our clock and EasyPost's may differ.
@@ -54,8 +52,8 @@ func listQuery(from time.Time) url.Values {
 	return query
 }
 
-// listedFrom is where the list must begin to show all shipments of an intent, by when its first purchase can have
-// begun and by one of them: the zero time if neither says.
+// listedFrom returns the time at which the list must begin to show all of an order's shipments. since is the earliest time of
+// a purchase, and createdAt is the creation time of a known shipment. If both are missing, it returns the zero time.
 func listedFrom(since time.Time, createdAt string) time.Time {
 	made, err := time.Parse(time.RFC3339, createdAt)
 	switch {
@@ -144,7 +142,7 @@ func readPage(answer carrierhttp.Answer, before string) (page, error) {
 	return p, nil
 }
 
-// readListed reads only the names of shipments of others: what else they hold is not our affair. One of ours
+// readListed reads only the id and the reference of another order's shipment. A shipment with the given reference
 // must say whether it is sold, as in [readShipment].
 func (a *Adapter) readListed(raw jsontext.Value, reference string) ([]carrier.Label, error) {
 	var name struct {

@@ -18,7 +18,7 @@ import (
 	"waybill/outbox/recovery"
 )
 
-// The timeouts of a question. That of the other accounts is short, because one of them that hangs delays every order.
+// The timeouts of a question. The timeout at other accounts is short, because an account that hangs would delay every order.
 const (
 	ownQuestionTimeout   = 15 * time.Second
 	otherQuestionTimeout = 5 * time.Second
@@ -69,8 +69,8 @@ func (a *Attempt) askAll(ctx context.Context) (failure error) {
 	return failure
 }
 
-// ask sends the question to one account. At the order's own account it has waited for its turn, as the purchase would have. At any
-// other it takes a request slot only if one is free soon, because a slow account must not limit the purchases of another.
+// ask sends the question to one account. At the order's own account, the job has already waited for its turn. At any other
+// account, the question takes a request slot only if one is free soon, because a slow account must not limit the purchases of another.
 func (a *Attempt) ask(ctx context.Context, name string) (_ recovery.Answer, err error) {
 	account, permit, timeout := a.worker.Accounts[name], a.pass.Permit, ownQuestionTimeout
 	if name != a.Order.Carrier {

@@ -18,8 +18,8 @@ import (
 // The refusals of a recovery whose labels would have other references than those that it looks up.
 var (
 	ErrNeedsReference = errors.New("a new database has other references than the one that it replaces, and would buy the lost labels again. " +
-		"Add --reference with the reference of any label from before that time, which starts with WB and is shown on the label, in the " +
-		"carrier's portal and on invoices. If this database is a restored backup, give that time as --lost-since instead")
+		"Add --reference with the reference of any label that is older than this database. It starts with WB and is shown on the label, in the " +
+		"carrier's portal and on invoices. If this database is a restored backup, give its creation time as --lost-since instead")
 	ErrNotAReference = errors.New("--reference is mistyped, or is not a reference of Waybill's, which has 28 capital letters and digits and starts with WB")
 	ErrOtherName     = errors.New("--reference belongs to another installation. This database is older than the time in --lost-since, " +
 		"so it is the restored backup and keeps its references: leave out --reference")
