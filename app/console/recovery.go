@@ -80,5 +80,5 @@ func (c *Console) declareRepeated(r *request) (string, error) {
 	if err = c.Recovery.DeclareRepeated(r.Context(), d); errors.Is(err, recovery.ErrUnknownCaller) {
 		return "", errNotFound
 	}
-	return "New orders of " + who + " are now bought at once.", err
+	return "New orders of " + who + " now ask the carriers only once before they are bought.", err
 }
