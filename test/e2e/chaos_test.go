@@ -153,6 +153,10 @@ func newChaos(t *testing.T, class simulator.Mode, seed uint64, duration time.Dur
 	c.allowPreparedTransaction()
 	require.NoError(t, migrations.Migrate(t.Context(), c.cluster.URL("postgres")))
 	c.db = testdb.Pool(t, c.cluster.URL("postgres"))
+	if c.previous != binaries && mine.cycle[previousBuild] > 0 {
+		// The previous release runs only on a database that it has created, and such a database has no name.
+		testdb.Exec(t, c.db, `UPDATE installation SET name = '', named_at = '-infinity'`)
+	}
 	c.cast()
 	return c
 }

@@ -20,10 +20,7 @@ import (
 	"waybill/test/rig"
 )
 
-var (
-	purchaseRoute = regexp.MustCompile(`/(label|ship|shipments)$`)
-	ourReference  = regexp.MustCompile(`WB[0-9A-V]{26}`)
-)
+var purchaseRoute = regexp.MustCompile(`/(label|ship|shipments)$`)
 
 const lossEvery = 4
 
@@ -41,7 +38,7 @@ func (g *lossyGateway) around(carrier http.Handler) http.Handler {
 		r.Body = io.NopCloser(bytes.NewReader(body))
 		lose, sell := false, false
 		if purchaseRoute.MatchString(r.URL.Path) {
-			lose, sell = g.decide(string(ourReference.Find(body)))
+			lose, sell = g.decide(string(sentReference.Find(body)))
 		}
 		if !lose {
 			carrier.ServeHTTP(w, r)
