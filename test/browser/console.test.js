@@ -489,6 +489,7 @@ describe('console', () => {
     await link('API keys').click();
     await link('Create key').click();
     await page.getByRole('combobox', { name: 'Caller' }).fill('packer');
+    await page.getByRole('checkbox', { name: /^labels:read/ }).check();
     await inspect('key-form');
     await button('Create key').dblclick();
     const key = await copy(button('Copy API key'));
@@ -499,6 +500,7 @@ describe('console', () => {
     await see('no second key was created');
     assert.ok(!(await page.content()).includes(key));
     assert.equal(app.sql("SELECT count(*) FROM api_keys WHERE caller_id = 'packer'"), '1');
+    assert.equal(app.sql("SELECT scopes FROM api_keys WHERE caller_id = 'packer'"), '{labels:read}');
     assert.ok(!app.logs().includes(key.slice(-38)), 'no log has the secret');
     await page.getByRole('button', { name: /^Revoke key \w+ of packer$/ }).click();
     await field('Reason').fill('Trial ended');
