@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -104,9 +105,10 @@ func TestConcurrentTracking(t *testing.T) {
 		for range 8 {
 			b.buyWith()
 		}
+		takeSlots := sync.OnceFunc(func() { b.exec(`UPDATE carrier_request_slots SET last_at = now() + interval '5 minutes'`) })
 		b.useLargeBudget(6000, func(_ context.Context, n int) error {
-			if n == 2 { // Other work takes the next five minutes.
-				b.exec(`UPDATE carrier_request_slots SET last_at = now() + interval '5 minutes'`)
+			if n >= 2 { // Other work takes the next five minutes. Later responses wait for that, or the job could finish first.
+				takeSlots()
 			}
 			return nil
 		})
