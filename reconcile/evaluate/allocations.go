@@ -67,11 +67,11 @@ func (e *evaluation) loadAllocations(ctx context.Context) error {
 		if al.FindingID == "" {
 			e.useCredit(al.CreditID, al.Net+al.Tax)
 		}
-		if !al.Fixed && al.FindingID != "" && e.saves {
+		if !al.Fixed && al.FindingID != "" && e.mode.saves() {
 			e.credits.unapplied[al.ID] = al
 		}
 	})
-	if err == nil && e.saves {
+	if err == nil && e.mode.saves() {
 		err = e.exec(ctx, "staging credits", `
 			CREATE TEMPORARY TABLE staged_credits (LIKE invoice_credits);
 			CREATE TEMPORARY TABLE staged_applied (LIKE applied_credits)`)
@@ -127,7 +127,7 @@ const (
 )
 
 func (e *evaluation) stageCredits(ctx context.Context, key string, v reconcile.Verdict) error {
-	if !e.saves {
+	if !e.mode.saves() {
 		e.countUnallocated(v)
 		return nil
 	}
@@ -155,7 +155,7 @@ func (e *evaluation) stageCredits(ctx context.Context, key string, v reconcile.V
 			})
 		}
 	}
-	return rows.flush(ctx, e.tx, batchRows)
+	return rows.flush(ctx, e.conn, batchRows)
 }
 
 // flush writes the staged rows once there are at least so many.
@@ -177,7 +177,7 @@ func (e *evaluation) saveCredits(ctx context.Context) error {
 	if e.previous != nil {
 		inScope += ` AND key = ANY (ARRAY(TABLE replaced_keys))`
 	}
-	return cmp.Or(e.credits.flush(ctx, e.tx, 0), e.exec(ctx, "saving credits",
+	return cmp.Or(e.credits.flush(ctx, e.conn, 0), e.exec(ctx, "saving credits",
 		`DELETE FROM invoice_credits WHERE `+inScope, `DELETE FROM applied_credits WHERE `+inScope,
 		`DELETE FROM applied_credits WHERE carrier = @carrier AND allocation_id IS NOT NULL`,
 		`INSERT INTO invoice_credits TABLE staged_credits`, `INSERT INTO applied_credits TABLE staged_applied`))
@@ -185,7 +185,7 @@ func (e *evaluation) saveCredits(ctx context.Context) error {
 
 // addCreditsToPayables completes the payables with the recorded credits and the fixed offsets.
 func (e *evaluation) addCreditsToPayables(ctx context.Context) error {
-	rows, _ := e.tx.Query(ctx, record.FixedOffsets, e.Carrier)
+	rows, _ := e.conn.Query(ctx, record.FixedOffsets, e.Carrier)
 	fixed, err := record.ScanFixedOffsets(rows)
 	for i := range e.Payables {
 		p := &e.Payables[i]

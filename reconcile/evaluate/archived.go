@@ -12,13 +12,13 @@ import (
 // evaluation has the same result as if nothing had been archived.
 
 func (e *evaluation) openArchive(ctx context.Context) error {
-	if e.isolated {
+	if e.mode == isolatedPreview {
 		return nil
 	}
 	var archived bool
-	err := e.tx.QueryRow(ctx, `SELECT EXISTS (SELECT FROM archive_files WHERE carrier = ANY ($1))`, e.partners.Billers).Scan(&archived)
+	err := e.conn.QueryRow(ctx, `SELECT EXISTS (SELECT FROM archive_files WHERE carrier = ANY ($1))`, e.partners.Billers).Scan(&archived)
 	if archived {
-		e.archived = archive.NewLines(e.tx)
+		e.archived = archive.NewLines(e.conn)
 	}
 	return err
 }

@@ -71,7 +71,7 @@ func (e *evaluation) addCosts(v reconcile.Verdict) {
 
 // addPlainCosts adds the lines that never left the database.
 func (e *evaluation) addPlainCosts(ctx context.Context) error {
-	if !e.Books && !e.Incremental {
+	if !e.mode.addsCosts() {
 		return nil
 	}
 	var id int64

@@ -132,7 +132,7 @@ func (e *evaluation) carryTotals(context.Context) error {
 // addBooked adds the totals of the books to the outcome: those of plain numbers, and those of keys that were not examined.
 // If they are in doubt, a close fails with [ledger.ErrNeedsFull], and a run makes the next evaluation a full one.
 func (e *evaluation) addBooked(context.Context) error {
-	if !e.Books && !e.Incremental {
+	if !e.mode.addsCosts() {
 		return nil
 	}
 	invoices := e.ownBills()
@@ -152,7 +152,7 @@ func (e *evaluation) addBooked(context.Context) error {
 	}
 	switch {
 	case e.previous == nil, valid && e.carriedIsValid():
-	case e.Books:
+	case e.mode.forBooks():
 		return fmt.Errorf("%s: %w", e.Carrier, ledger.ErrNeedsFull)
 	default:
 		e.next.Version = 0

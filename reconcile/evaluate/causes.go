@@ -111,7 +111,7 @@ func (e *evaluation) explainInvoices(ctx context.Context) error {
 			return err
 		}
 	}
-	return e.tally.flush(ctx, e.tx, 0)
+	return e.tally.flush(ctx, e.conn, 0)
 }
 
 // settledBeforeLimit returns the invoices that were paid or closed before the limit on routine differences existed.

@@ -22,7 +22,7 @@ func (e *evaluation) selectBills(context.Context) error {
 		for _, b := range e.bills {
 			b.changed = e.previous.Copies[b.id] != e.next.Copies[b.id]
 		}
-		if e.Books && e.mostlyChanged() || !e.Books && e.audit() {
+		if e.mode.forBooks() && e.mostlyChanged() || !e.mode.forBooks() && e.audit() {
 			e.previous = nil
 			clear(e.next.Bought)
 		}

@@ -57,7 +57,7 @@ func TestClosingAnEarlyMonthLateIsAFullEvaluation(t *testing.T) {
 	t.Parallel()
 	for month, full := range map[int64]bool{2: true, 11: false} {
 		e := &evaluation{previous: &checkpoint{Copies: map[int64]string{}}, next: checkpoint{Copies: map[int64]string{}}}
-		e.Books = true
+		e.mode = incrementalBooks
 		for id := range int64(12) {
 			c := &reconcile.Copy{ID: id}
 			c.Lines.Count, e.previous.Copies[id] = smallHistory, "counts"

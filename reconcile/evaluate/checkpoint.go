@@ -61,13 +61,13 @@ func (e *evaluation) resume(ctx context.Context) error {
 		Surcharged: make(map[int64]bool), RepeatedTax: make(map[int64]int64),
 		Watermark: slices.MinFunc([]time.Time{e.end, e.now.Add(-commitLag)}, time.Time.Compare),
 	}
-	e.tally = tally{sums: make(map[resultKey]reconcile.Sum), keeps: e.Incremental && e.saves, listsParcels: e.saves}
+	e.tally = tally{sums: make(map[resultKey]reconcile.Sum), keeps: e.mode.checkpoints(), listsParcels: e.mode.saves()}
 	e.bought, e.formerlyPlain = make(map[string]reconcile.Sum), make(map[resultKey]reconcile.Sum)
-	if !e.Incremental && !e.saves {
+	if !e.mode.resumes() && !e.mode.saves() {
 		return nil
 	}
 	var c *checkpoint
-	err := e.tx.QueryRow(ctx, `
+	err := e.conn.QueryRow(ctx, `
 		SELECT
 			(
 				SELECT checkpoint FROM reconcile_checkpoints
@@ -79,11 +79,11 @@ func (e *evaluation) resume(ctx context.Context) error {
 			coalesce((SELECT run FROM reconcile_checkpoints WHERE carrier = $1), 0),
 			(SELECT coalesce(max(allocation_id), 0) FROM allocations)`,
 		e.Carrier, e.Settings, e.next.Watermark).Scan(&c, &e.run, &e.next.LastAllocation)
-	if err != nil || !e.Incremental {
+	if err != nil || !e.mode.resumes() {
 		return err
 	}
 	if c != nil && c.Version == checkpointVersion && c.Partners == e.next.Partners && c.knowsWaitingOn(e.AsOf) &&
-		(e.Books || !c.Watermark.After(e.next.Watermark)) {
+		(e.mode.forBooks() || !c.Watermark.After(e.next.Watermark)) {
 		e.previous, e.next.FullAt, e.next.Audited, e.next.LastCall = c, c.FullAt, c.Audited, c.LastCall
 		maps.Copy(e.next.Bought, c.Bought)
 	}
@@ -92,16 +92,16 @@ func (e *evaluation) resume(ctx context.Context) error {
 
 // advanceWatermark decides how far this evaluation accounts for purchases and calls.
 func (e *evaluation) advanceWatermark(ctx context.Context) error {
-	if e.refresh && e.previous != nil {
+	if e.mode == refreshRun && e.previous != nil {
 		e.next.Watermark = later(e.previous.Watermark, slices.MinFunc([]time.Time{e.end, e.now.Add(-refreshLag)}, time.Time.Compare))
 		e.until = later(e.next.Watermark, e.firstGraceDay().Start(e.rules.Zone))
 	} else {
 		e.until = later(e.now, e.end)
 	}
-	if !e.tally.keeps || e.previous != nil && e.next.Watermark.Equal(e.previous.Watermark) {
+	if !e.mode.checkpoints() || e.previous != nil && e.next.Watermark.Equal(e.previous.Watermark) {
 		return nil
 	}
-	return e.tx.QueryRow(ctx, `
+	return e.conn.QueryRow(ctx, `
 		SELECT coalesce((SELECT call_id FROM carrier_calls WHERE call_id > $2 AND recorded_at < $1 ORDER BY call_id DESC LIMIT 1), $2)`,
 		e.next.Watermark, e.next.LastCall).Scan(&e.next.LastCall)
 }

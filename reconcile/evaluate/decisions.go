@@ -85,20 +85,20 @@ func (e *evaluation) reviewDecisions(ctx context.Context) error {
 }
 
 func (e *evaluation) reviewBatch(ctx context.Context, ids []string) error {
-	rows, _ := e.tx.Query(ctx, `SELECT `+record.Columns+` FROM staged_findings WHERE finding_id = ANY ($1)`, ids)
+	rows, _ := e.conn.Query(ctx, `SELECT `+record.Columns+` FROM staged_findings WHERE finding_id = ANY ($1)`, ids)
 	changed, err := pgx.CollectRows(rows, record.Scan)
 	if err != nil {
 		return err
 	}
-	stored, err := storedFindings(ctx, e.tx, `findings`, ids)
+	stored, err := storedFindings(ctx, e.conn, `findings`, ids)
 	for _, f := range changed {
 		switch was := stored[f.ID]; {
 		case f.Settled:
 			if was.State != reconcile.CreditedBack {
-				err = cmp.Or(err, record.Credit(ctx, e.tx, f.ID, Actor, "its credits settle it"))
+				err = cmp.Or(err, record.Credit(ctx, e.conn, f.ID, Actor, "its credits settle it"))
 			}
 		case was.Decision == reconcile.CreditedBack && f.Outstanding() > 0:
-			err = cmp.Or(err, record.Uncredit(ctx, e.tx, was.Finding, Actor, "its credits do not settle it"))
+			err = cmp.Or(err, record.Uncredit(ctx, e.conn, was.Finding, Actor, "its credits do not settle it"))
 			if was.Decision = record.Uncredited(was.Finding); was.Decision == reconcile.Disputed {
 				err = cmp.Or(err, e.reviewDecision(ctx, f, was))
 			}
@@ -117,11 +117,11 @@ func (e *evaluation) reviewDecision(ctx context.Context, f reconcile.Finding, wa
 	why := fmt.Sprintf("reopened, it was %s: it %s", was.Decision, change)
 	switch {
 	case outgrown && (now.Severity != was.Covered.Severity || now.Currency != was.Covered.Currency):
-		return record.Change(ctx, e.tx, f, reconcile.Open, Actor, why)
+		return record.Change(ctx, e.conn, f, reconcile.Open, Actor, why)
 	case outgrown && !suspended:
-		return record.Suspend(ctx, e.tx, was, Actor, why)
+		return record.Suspend(ctx, e.conn, was, Actor, why)
 	case !outgrown && suspended && !slices.Contains(e.findings.undecidable, f.ID):
-		return record.Resume(ctx, e.tx, was, Actor, "back within the amount that was decided")
+		return record.Resume(ctx, e.conn, was, Actor, "back within the amount that was decided")
 	}
 	return nil
 }

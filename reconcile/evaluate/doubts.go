@@ -16,7 +16,7 @@ import (
 
 // listDoubts fixes which intents await manual review, and which ones an invoice has settled since the checkpoint.
 func (e *evaluation) listDoubts(ctx context.Context) error {
-	if e.Books {
+	if e.mode.forBooks() {
 		return nil
 	}
 	return inOrder(ctx, e.fill("unconfirmed_intents", `
@@ -58,7 +58,7 @@ func (e *evaluation) noteSettled(ctx context.Context) error {
 		columns.Read("s.invoice_date", &c.InvoiceDate),
 		columns.Read("s.line_no", &c.LineNo),
 		columns.Read("s.charge_text", &c.Text))
-	rows, _ := e.tx.Query(ctx, `
+	rows, _ := e.conn.Query(ctx, `
 		SELECT DISTINCT ON (l.label_id) `+selected.SQL()+`
 		FROM settled_intents c
 		JOIN scope_labels l ON l.intent_id = c.intent_id AND l.lost_no = 0

@@ -8,10 +8,7 @@ import (
 	"maps"
 	"time"
 
-	"github.com/jackc/pgx/v5"
-
 	"waybill/carrier/invoice"
-	"waybill/internal/dbconn"
 	"waybill/outbox/settle"
 	"waybill/reconcile"
 	"waybill/reconcile/books/caveat"
@@ -20,9 +17,6 @@ import (
 	"waybill/reconcile/store"
 	"waybill/storage/archive"
 )
-
-// defaultRangeRows takes about a second.
-const defaultRangeRows = 10_000
 
 // Request describes one evaluation.
 type Request struct {
@@ -58,7 +52,7 @@ type Request struct {
 	saved *savedSettings
 	// withoutShortcut passes plain numbers to the rules too. Tests compare both ways.
 	withoutShortcut bool
-	// refresh leaves the last day's purchases to the nightly run, because a person is waiting. Its totals of labels are incomplete.
+	// refresh asks for mode [refreshRun], whose totals of labels are incomplete.
 	refresh bool
 	// afterCommit is called between two transactions. Only tests set it.
 	afterCommit func() error
@@ -86,14 +80,9 @@ type Outcome struct {
 type evaluation struct {
 	Request
 	Outcome
-	// tx stands for a series of transactions; see [evaluation.commit]. committed is true once one of them has ended, and
-	// writing once they store the result. handled counts the rows of the current one, up to rangeRows.
-	tx                 pgx.Tx
-	committed, writing bool
-	handled, rangeRows int64
-	locks              *dbconn.Locks
-	// tables has the temporary tables that [evaluation.extend] has created.
-	tables map[string]bool
+	// mode replaces the request's Incremental, Books and refresh, which say only what was asked for.
+	mode mode
+	conn *connection
 
 	rules reconcile.Rules
 	// now is the database's time.
@@ -104,10 +93,6 @@ type evaluation struct {
 	until time.Time
 	// latest is the latest day that has been evaluated, including this one.
 	latest invoice.Date
-	// isolated is true if stored invoices are ignored.
-	isolated bool
-	// saves is true if the result will be stored.
-	saves bool
 
 	// archived has the archived lines that have been needed so far. It is nil if the carrier has none.
 	archived *archive.Lines
@@ -174,7 +159,7 @@ func (s *Session) evaluate(ctx context.Context, r Request, emit func(reconcile.F
 	if err != nil {
 		return Outcome{}, err
 	}
-	defer e.rollback(ctx)
+	defer e.conn.release(ctx)
 	defer e.Progress.End()
 	steps := []step{
 		e.show("selecting lines and labels"), e.prepare, e.listDoubts,
@@ -183,23 +168,23 @@ func (s *Session) evaluate(ctx context.Context, r Request, emit func(reconcile.F
 		e.show("matching"), e.matchRest,
 		e.show("adding up"), e.total, e.addBooked, e.addCreditsToPayables, e.checkAccounts,
 	}
-	if !r.Books {
+	if !e.mode.forBooks() {
 		steps = append(steps, e.show("checking purchases"), e.checkRecords, e.checkDoubts, e.carryPurged)
 	}
 	err = inOrder(ctx, append(steps, e.reportWaiting, e.findings.flush)...)
 	for _, costs := range []map[Cost]int64{e.Costs, e.Credited, e.Recorded} {
 		maps.DeleteFunc(costs, func(c Cost, _ int64) bool { return c.Carrier != e.Carrier })
 	}
-	if !e.Books {
+	if !e.mode.forBooks() {
 		e.Costs, e.Credited, e.Recorded, e.WrittenOff = nil, nil, nil, nil
-	} else if e.Incremental {
+	} else if e.mode == incrementalBooks {
 		e.Credited = nil
 	}
-	if err == nil && e.saves {
+	if err == nil && e.mode.saves() {
 		err = inOrder(ctx, e.show("saving"), e.save)
 	}
-	if err == nil && e.saves {
-		e.finish(ctx, s.shared)
+	if err == nil && e.mode.saves() {
+		e.finish(ctx)
 	}
 	return e.Outcome, err
 }
@@ -224,26 +209,26 @@ func (s *Session) begin(ctx context.Context, r Request, emit func(reconcile.Find
 		return nil, err
 	}
 	r.Progress = cmp.Or(r.Progress, new(report.Progress))
-	e := &evaluation{Request: r, rules: rules, isolated: s.mode == Isolated, end: (r.AsOf + 1).Start(rules.Zone)}
-	e.locks, e.tables, e.rangeRows = s.locks, make(map[string]bool), cmp.Or(r.RangeRows, defaultRangeRows)
+	e := &evaluation{Request: r, rules: rules, end: (r.AsOf + 1).Start(rules.Zone)}
 	e.Costs, e.Credited, e.Recorded, e.WrittenOff = make(map[Cost]int64), make(map[Cost]int64), make(map[Cost]int64), make(map[Cost]int64)
 	if r.Since != 0 {
 		e.begin = r.Since.Start(rules.Zone)
 	}
-	if e.tx, err = s.snapshot(ctx); err != nil {
+	if e.conn, err = s.connect(ctx, r.RangeRows, r.afterCommit); err != nil {
 		return nil, err
 	}
-	err = e.tx.QueryRow(ctx, `
+	err = e.conn.QueryRow(ctx, `
 		SELECT now(), max(as_of) FILTER (WHERE as_of < $2), greatest(max(as_of), $2) FROM reconcile_runs WHERE carrier = $1`,
 		r.Carrier, record.Day(r.AsOf)).Scan(&e.now, record.Date(&e.PreviousAsOf), record.Date(&e.latest))
 	e.LookBack = e.latest > r.AsOf
 	e.rules.KeysSince = r.keysSince(e.now)
-	e.saves = s.mode == Keep && !e.LookBack
-	e.Incremental = r.Incremental && (e.saves || r.Books)
+	if e.mode = s.modeOf(r, e.LookBack); e.mode.checkpoints() {
+		e.conn.readInRanges()
+	}
 	e.unallocated, e.creditShops = make(map[string]caveat.Credit), make(map[string]string)
 	e.credits.unapplied = make(map[int64]reconcile.Allocation)
 	e.findings = tracker{
-		tx: e.tx, source: `findings`, carrier: r.Carrier, asOf: r.AsOf, stateless: s.mode == Isolated, unreliable: make(map[reconcile.InvoiceKey]bool),
+		tx: e.conn, source: `findings`, carrier: r.Carrier, asOf: r.AsOf, stateless: e.mode == isolatedPreview, unreliable: make(map[reconcile.InvoiceKey]bool),
 		emit: func(f reconcile.Finding) error {
 			e.keepWriteOff(f)
 			return emit(f)
@@ -256,19 +241,10 @@ func (s *Session) begin(ctx context.Context, r Request, emit func(reconcile.Find
 		err = inOrder(ctx, e.createTables, e.openArchive, e.resume)
 	}
 	if err != nil {
-		e.rollback(ctx)
+		e.conn.release(ctx)
 		return nil, err
 	}
 	return e, nil
-}
-
-func (e *evaluation) rollback(ctx context.Context) {
-	ctx = context.WithoutCancel(ctx)
-	if e.committed {
-		// The tables were committed, so a rollback alone would leave them to the session's next client.
-		_, _ = e.tx.Exec(ctx, `ROLLBACK; DISCARD TEMP`)
-	}
-	_ = e.tx.Rollback(ctx)
 }
 
 func (e *evaluation) find(ctx context.Context, findings ...reconcile.Finding) error {

@@ -41,7 +41,7 @@ func (e *evaluation) resolve(ctx context.Context) (err error) {
 		columns.Read("due_date", record.Date(&c.Due)),
 		columns.Read("split_part(coalesce(f.options, ''), ' ', 1)", &c.Reader),
 	}
-	rows, _ := e.tx.Query(ctx, `
+	rows, _ := e.conn.Query(ctx, `
 		SELECT `+selected.SQL()+`
 		FROM invoices i LEFT JOIN invoice_files f USING (file_id)
 		WHERE i.carrier = ANY ($1) AND NOT i.superseded AND coalesce(f.sha256, '') NOT IN `+record.Withdrawn+`

@@ -47,7 +47,7 @@ const restLabelsQuery = `
 
 // setAside keeps the lines and labels in scope that the rules must judge, in rest_lines and rest_labels.
 func (e *evaluation) setAside(ctx context.Context) error {
-	first := !e.tables["rest_lines"]
+	first := !e.conn.tables["rest_lines"]
 	err := inOrder(ctx, e.extend("rest_lines", restLinesQuery), e.extend("rest_labels", restLabelsQuery))
 	if err == nil && first && e.inRanges() {
 		err = e.exec(ctx, "indexing the lines to judge", `CREATE INDEX ON rest_lines (shipment); CREATE INDEX ON rest_labels (shipment)`)
@@ -158,7 +158,7 @@ func (e *evaluation) matchRest(ctx context.Context) error {
 		args, where := e.args(), `shipment >= @from`
 		args["from"], from = *from, nil
 		if e.inRanges() {
-			if err := e.tx.QueryRow(ctx, rangeEndQuery, args).Scan(&from); err != nil {
+			if err := e.conn.QueryRow(ctx, rangeEndQuery, args).Scan(&from); err != nil {
 				return fmt.Errorf("dividing the lines to judge: %w", err)
 			}
 		}
@@ -173,11 +173,11 @@ func (e *evaluation) matchRest(ctx context.Context) error {
 				return err
 			}
 		}
-		if err := e.commit(ctx); err != nil {
+		if err := e.conn.endRange(ctx); err != nil {
 			return err
 		}
 	}
-	return cmp.Or(e.findings.flush(ctx), e.tally.flush(ctx, e.tx, 0)) // The findings add their write-offs to the tally.
+	return cmp.Or(e.findings.flush(ctx), e.tally.flush(ctx, e.conn, 0)) // The findings add their write-offs to the tally.
 }
 
 func (e *evaluation) match(ctx context.Context, group reconcile.Group) error {
@@ -198,7 +198,7 @@ func (e *evaluation) keep(ctx context.Context, key string, v reconcile.Verdict, 
 		v.Findings[i].GroupKey = key
 	}
 	e.addVerdict(key, v, repeats)
-	if e.Books || e.tally.keeps {
+	if e.mode.forBooks() || e.tally.keeps {
 		e.addCosts(v)
 	}
 	if e.tally.keeps {
@@ -211,7 +211,7 @@ func (e *evaluation) keep(ctx context.Context, key string, v reconcile.Verdict, 
 			}
 		}
 	}
-	return cmp.Or(e.find(ctx, e.foldWaiting(v.Findings)...), e.stageCredits(ctx, key, v), e.tally.flush(ctx, e.tx, batchRows))
+	return cmp.Or(e.find(ctx, e.foldWaiting(v.Findings)...), e.stageCredits(ctx, key, v), e.tally.flush(ctx, e.conn, batchRows))
 }
 
 // maxAccountLines bounds the memory of an account's balance. It is reached only by files that lack their tracking numbers.

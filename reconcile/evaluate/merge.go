@@ -64,7 +64,7 @@ func (e *evaluation) merge(ctx context.Context, parts []*reconcile.Copy) (u reco
 	key, ids := mergeKey(parts)
 	var cached bool
 	read := func(ctx context.Context) error {
-		return e.tx.QueryRow(ctx, `
+		return e.conn.QueryRow(ctx, `
 			SELECT count(*) > 0, coalesce(sum(lines), 0), coalesce(sum(cents), 0), coalesce(sum(informative_lines), 0),
 				coalesce(sum(informative_cents), 0), coalesce(sum(conflicts), 0)
 			FROM reconcile_merges WHERE merge_key = $1`, key,
@@ -85,8 +85,8 @@ func (e *evaluation) merge(ctx context.Context, parts []*reconcile.Copy) (u reco
 
 func (e *evaluation) startMerge(ctx context.Context) error {
 	statement := `TRUNCATE merge_rows, merge_parts`
-	if !e.tables["merge_rows"] {
-		e.tables["merge_rows"], statement = true, mergeTables
+	if !e.conn.tables["merge_rows"] {
+		e.conn.tables["merge_rows"], statement = true, mergeTables
 	}
 	return e.exec(ctx, "starting a merge", statement)
 }

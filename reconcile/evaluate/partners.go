@@ -16,7 +16,7 @@ import (
 
 // loadPartners finds the partners, and the tolerances that they have set for their own labels.
 func (e *evaluation) loadPartners(ctx context.Context, s *Session) (err error) {
-	if e.partners, err = store.New(e.tx).Partners(ctx, e.Carrier); err != nil {
+	if e.partners, err = store.New(e.conn).Partners(ctx, e.Carrier); err != nil {
 		return err
 	}
 	e.tolerances = make(map[string]map[invoice.Kind]reconcile.Tolerance)

@@ -26,12 +26,12 @@ func (e *evaluation) args() pgx.NamedArgs {
 	since := slices.MinFunc([]time.Time{previous.Watermark, e.end}, time.Time.Compare)
 	return pgx.NamedArgs{
 		"changed_since": since, "refunds_since": since.AddDate(0, 0, -2-max(e.rules.RefundDays, e.rules.GraceDays)),
-		"books": e.Books, "grace": e.rules.GraceDays, "last_allocation": previous.LastAllocation,
+		"books": e.mode.forBooks(), "grace": e.rules.GraceDays, "last_allocation": previous.LastAllocation,
 		"carrier": e.Carrier, "as_of": record.Day(e.AsOf), "begin": e.begin, "end": e.end, "zone": e.rules.Zone.String(),
 		"early": reconcile.EarlyDays, "late": e.rules.LateBy(), "key_ttl": e.KeyTTL,
 		"price_kinds": append(invoice.PriceKinds(), invoice.Unknown), "charges": e.Rules.Charges, "actor": Actor, "shortcut": !e.withoutShortcut,
 		"watermark": previous.Watermark, "last_call": previous.LastCall, "next_watermark": e.next.Watermark,
-		"next_last_call": e.next.LastCall, "next_allocation": e.next.LastAllocation, "until": e.until, "run": e.run, "range_rows": e.rangeRows,
+		"next_last_call": e.next.LastCall, "next_allocation": e.next.LastAllocation, "until": e.until, "run": e.run, "range_rows": e.conn.rangeRows,
 		"earlier_grace_start": previous.GraceStart, "grace_start": e.next.GraceStart, "old_returns": int32(e.next.OldReturns),
 		"undecidable": e.findings.undecidable, "hold_all": reconcile.HoldAll, "accounts": e.accounts,
 		"partners": e.partners.Names, "billers": e.partners.Billers, "resellers": e.partners.Resellers,
@@ -40,7 +40,7 @@ func (e *evaluation) args() pgx.NamedArgs {
 
 func (e *evaluation) exec(ctx context.Context, what string, statements ...string) error {
 	for _, sql := range statements {
-		if _, err := e.tx.Exec(ctx, sql, e.args()); err != nil {
+		if _, err := e.conn.Exec(ctx, sql, e.args()); err != nil {
 			return fmt.Errorf("%s: %w", what, err)
 		}
 	}
@@ -58,7 +58,7 @@ func (e *evaluation) each(ctx context.Context, query string, targets []any, do f
 }
 
 func (e *evaluation) eachWith(ctx context.Context, query string, args pgx.NamedArgs, targets []any, do func()) error {
-	rows, _ := e.tx.Query(ctx, query, args)
+	rows, _ := e.conn.Query(ctx, query, args)
 	_, err := pgx.ForEachRow(rows, targets, func() error {
 		do()
 		return nil
@@ -69,10 +69,10 @@ func (e *evaluation) eachWith(ctx context.Context, query string, args pgx.NamedA
 // stream reads a query through a cursor, so that the connection stays usable between rows.
 func stream[T any](ctx context.Context, e *evaluation, name, query string, args pgx.NamedArgs, scan pgx.RowToFunc[T]) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
-		_, err := e.tx.Exec(ctx, `DECLARE `+name+` NO SCROLL CURSOR FOR `+query, args)
+		_, err := e.conn.Exec(ctx, `DECLARE `+name+` NO SCROLL CURSOR FOR `+query, args)
 		for more := true; more && err == nil; {
 			var batch []T
-			rows, _ := e.tx.Query(ctx, fmt.Sprintf(`FETCH %d FROM %s`, batchRows, name))
+			rows, _ := e.conn.Query(ctx, fmt.Sprintf(`FETCH %d FROM %s`, batchRows, name))
 			batch, err = pgx.CollectRows(rows, scan)
 			for _, row := range batch {
 				if !yield(row, nil) {
@@ -82,7 +82,7 @@ func stream[T any](ctx context.Context, e *evaluation, name, query string, args 
 			more = len(batch) == batchRows
 		}
 		if err == nil {
-			_, err = e.tx.Exec(ctx, `CLOSE `+name)
+			_, err = e.conn.Exec(ctx, `CLOSE `+name)
 		}
 		if err != nil {
 			var none T
@@ -120,28 +120,17 @@ func (e *evaluation) check(name, query string, scan pgx.RowToFunc[reconcile.Find
 // the plans that read those tables whole.
 func (e *evaluation) byIndex(steps ...step) step {
 	if !e.inRanges() {
-		return e.withSettings(nil, steps)
+		return e.conn.withPlanner(nil, steps...)
 	}
-	return e.withSettings(map[string]string{
+	return e.conn.withPlanner(plannerSettings{
 		"enable_hashjoin": "off", "enable_mergejoin": "off", "enable_material": "off", "random_page_cost": "1",
-	}, steps)
+	}, steps...)
 }
 
 // byHash runs steps that join temporary tables. These have no indexes, so one low row estimate
 // would make a nested loop quadratic.
 func (e *evaluation) byHash(steps ...step) step {
-	return e.withSettings(map[string]string{"enable_nestloop": "off"}, steps)
-}
-
-func (e *evaluation) withSettings(settings map[string]string, steps []step) step {
-	var set, reset string
-	for name, value := range settings {
-		set, reset = set+`SET LOCAL `+name+` = `+value+`;`, reset+`SET LOCAL `+name+` = DEFAULT;`
-	}
-	if len(settings) > 0 {
-		steps = slices.Concat([]step{e.statements("choosing plans", set)}, steps, []step{e.statements("choosing plans", reset)})
-	}
-	return func(ctx context.Context) error { return inOrder(ctx, steps...) }
+	return e.conn.withPlanner(plannerSettings{"enable_nestloop": "off"}, steps...)
 }
 
 func copyRows(ctx context.Context, tx pgx.Tx, table, columns string, rows [][]any) error {

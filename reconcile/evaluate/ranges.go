@@ -9,49 +9,13 @@ import (
 	"github.com/jackc/pgx/v5"
 )
 
-// Each of these ends a transaction and begins the next in one message, so a pooler cannot change the session between them,
-// and the temporary tables stay. Saving works from the latest state of each row, and not from a snapshot.
-const (
-	nextSnapshot = `COMMIT; BEGIN ISOLATION LEVEL REPEATABLE READ;` + tune
-	nextWrite    = `COMMIT; BEGIN;` + tune
-)
-
 // inRanges reports whether the evaluation finds its rows by index, range by range. Otherwise it reads whole tables at once.
-func (e *evaluation) inRanges() bool { return e.previous != nil || e.Incremental && e.saves }
-
-// commit ends the transaction, unless the evaluation must keep its snapshot.
-func (e *evaluation) commit(ctx context.Context) error {
-	statement := nextSnapshot
-	if e.writing {
-		if err := e.locks.Check(ctx); err != nil {
-			return err
-		}
-		statement = nextWrite
-	} else if !e.Incremental || !e.saves {
-		return nil
-	}
-	e.committed, e.handled = true, 0
-	if _, err := e.tx.Exec(ctx, statement); err != nil {
-		return fmt.Errorf("committing a range: %w", err)
-	}
-	if e.afterCommit != nil {
-		return e.afterCommit()
-	}
-	return nil
-}
-
-// count commits once the transaction has handled enough rows.
-func (e *evaluation) count(ctx context.Context, rows int64) error {
-	if e.handled += rows; e.handled < e.rangeRows {
-		return nil
-	}
-	return e.commit(ctx)
-}
+func (e *evaluation) inRanges() bool { return e.previous != nil || e.mode.checkpoints() }
 
 // fill returns a step that makes the result of a query the only content of a temporary table.
 func (e *evaluation) fill(table, query string) step {
 	return func(ctx context.Context) error {
-		if e.tables[table] {
+		if e.conn.tables[table] {
 			if err := e.exec(ctx, "emptying "+table, `TRUNCATE `+table); err != nil {
 				return err
 			}
@@ -64,8 +28,8 @@ func (e *evaluation) fill(table, query string) step {
 func (e *evaluation) extend(table, query string) step {
 	return func(ctx context.Context) error {
 		statement := `INSERT INTO ` + table + ` ` + query
-		if !e.tables[table] {
-			e.tables[table], statement = true, `CREATE TEMPORARY TABLE `+table+` AS `+query
+		if !e.conn.tables[table] {
+			e.conn.tables[table], statement = true, `CREATE TEMPORARY TABLE `+table+` AS `+query
 		}
 		return e.exec(ctx, "filling "+table, statement)
 	}
@@ -121,19 +85,19 @@ func (p pages) query(first bool) string {
 }
 
 // inIndexOrder keeps Postgres from reading and sorting all rows for each page if its statistics say that they are few.
-var inIndexOrder = map[string]string{"enable_sort": "off", "enable_bitmapscan": "off"}
+var inIndexOrder = plannerSettings{"enable_sort": "off", "enable_bitmapscan": "off"}
 
 // inPages returns a step that handles all pages.
 func (e *evaluation) inPages(p pages) step {
 	return func(ctx context.Context) error {
 		var after *string
-		for rows := e.rangeRows; rows >= e.rangeRows; {
+		for rows := e.conn.rangeRows; rows >= e.conn.rangeRows; {
 			args := e.args()
 			maps.Copy(args, p.args)
 			args["after"] = after
-			err := e.byIndex(e.withSettings(inIndexOrder, []step{func(ctx context.Context) error {
-				return e.tx.QueryRow(ctx, p.query(after == nil), args).Scan(&rows, &after)
-			}}))(ctx)
+			err := e.byIndex(e.conn.withPlanner(inIndexOrder, func(ctx context.Context) error {
+				return e.conn.QueryRow(ctx, p.query(after == nil), args).Scan(&rows, &after)
+			}))(ctx)
 			if err != nil {
 				return fmt.Errorf("reading a page of %s: %w", p.from, err)
 			}
@@ -141,7 +105,7 @@ func (e *evaluation) inPages(p pages) step {
 				err = p.then(ctx)
 			}
 			if err == nil {
-				err = e.count(ctx, rows+1)
+				err = e.conn.count(ctx, rows+1)
 			}
 			if err != nil {
 				return err
@@ -185,12 +149,12 @@ func (e *evaluation) overBlocks(table, statement string) step {
 	const rowsPerBlock = 50
 	return func(ctx context.Context) error {
 		var blocks int64
-		err := e.tx.QueryRow(ctx, `SELECT pg_relation_size($1::text::regclass) / current_setting('block_size')::bigint`, table).Scan(&blocks)
-		args, length := e.args(), 1+e.rangeRows/rowsPerBlock
+		err := e.conn.QueryRow(ctx, `SELECT pg_relation_size($1::text::regclass) / current_setting('block_size')::bigint`, table).Scan(&blocks)
+		args, length := e.args(), 1+e.conn.rangeRows/rowsPerBlock
 		for first := int64(0); err == nil && first < blocks; first += length {
 			args["first_block"], args["next_block"] = first, first+length
-			if _, err = e.tx.Exec(ctx, statement, args); err == nil {
-				err = e.count(ctx, min(length, blocks-first)*rowsPerBlock)
+			if _, err = e.conn.Exec(ctx, statement, args); err == nil {
+				err = e.conn.count(ctx, min(length, blocks-first)*rowsPerBlock)
 			}
 		}
 		if err != nil {

@@ -14,7 +14,7 @@ import (
 // noteRecords keeps what the later checks need to know about the labels in scope. exempt_labels has the unbilled ones from
 // before the first reconciled day. An audit checks the records of every label that it examines.
 func (e *evaluation) noteRecords(ctx context.Context) error {
-	if e.Books {
+	if e.mode.forBooks() {
 		return nil
 	}
 	err := inOrder(ctx, e.confirmDoubts, e.noteSettled, e.extend("exempt_labels", `
@@ -45,7 +45,7 @@ func (e *evaluation) checkRecords(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	return inOrder(ctx, e.commit, e.listResponses, e.analyze("active_intents"),
+	return inOrder(ctx, e.conn.endRange, e.listResponses, e.analyze("active_intents"),
 		e.inPages(pages{
 			columns: `intent_id`, from: `active_intents`, where: `true`, order: []column{{"intent_id", "uuid"}},
 			writes: []string{`INSERT INTO range_intents SELECT intent_id FROM page`},
@@ -65,7 +65,7 @@ func (e *evaluation) checkRecords(ctx context.Context) error {
 // is open, all such keys are listed too. [evaluation.scopeIntents] adds the other keys of the intents that it checks.
 func (e *evaluation) listResponses(ctx context.Context) error {
 	var orphans bool
-	err := e.tx.QueryRow(ctx, `
+	err := e.conn.QueryRow(ctx, `
 		SELECT EXISTS (SELECT FROM scope_findings WHERE carrier = $1 AND state <> 'cleared' AND kind = 'key_without_label')`, e.Carrier).Scan(&orphans)
 	if err != nil || !orphans && e.previous != nil && !e.previous.Watermark.Before(e.until) {
 		return err

@@ -35,11 +35,11 @@ func (e *evaluation) tidyResults(ctx context.Context) error {
 		{`UPDATE reconcile_results SET removed_by = NULL`, `removed_by > @run::bigint ORDER BY removed_by`},
 		{remove, `removed_by <= @run::bigint ORDER BY removed_by`},
 	} {
-		for rows := e.rangeRows; rows == e.rangeRows; {
-			tag, err := e.tx.Exec(ctx, c.change+` WHERE ctid = ANY (ARRAY(
+		for rows := e.conn.rangeRows; rows == e.conn.rangeRows; {
+			tag, err := e.conn.Exec(ctx, c.change+` WHERE ctid = ANY (ARRAY(
 				SELECT ctid FROM reconcile_results WHERE carrier = @carrier AND `+c.condition+` LIMIT @range_rows))`, e.args())
 			if rows = tag.RowsAffected(); err == nil {
-				err = e.count(ctx, rows)
+				err = e.conn.count(ctx, rows)
 			}
 			if err != nil {
 				return fmt.Errorf("removing outdated results: %w", err)

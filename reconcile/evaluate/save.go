@@ -18,20 +18,15 @@ const Actor = "reconcile"
 
 // save stores the results in short transactions, and then publishes them in one.
 func (e *evaluation) save(ctx context.Context) error {
-	e.writing = true
-	return inOrder(ctx, e.commit, e.writeResults, e.commit, e.publish, e.commit)
+	return inOrder(ctx, e.conn.startWriting, e.writeResults, e.conn.endRange, e.publish, e.conn.endRange)
 }
 
 // finish deletes the results that were replaced, and ends the last transaction. It ignores errors, because the run is already
 // published, and the next one deletes them too.
-func (e *evaluation) finish(ctx context.Context, sharedSession bool) {
+func (e *evaluation) finish(ctx context.Context) {
 	e.run++
-	err := e.tidyResults(ctx)
-	if err == nil && sharedSession {
-		_, err = e.tx.Exec(ctx, `DISCARD TEMP`)
-	}
-	if err == nil && e.locks.Check(ctx) == nil {
-		_ = e.tx.Commit(ctx)
+	if e.tidyResults(ctx) == nil {
+		_ = e.conn.finish(ctx)
 	}
 }
 
@@ -116,11 +111,11 @@ func (e *evaluation) saveFindings(ctx context.Context) error {
 
 func (e *evaluation) readCleared(ctx context.Context) (err error) {
 	const cleared = ` FROM findings WHERE carrier = @carrier AND cleared_on = @as_of`
-	rows, _ := e.tx.Query(ctx, `SELECT `+record.Columns+cleared+` ORDER BY finding_id LIMIT 100`, e.args())
+	rows, _ := e.conn.Query(ctx, `SELECT `+record.Columns+cleared+` ORDER BY finding_id LIMIT 100`, e.args())
 	if e.Cleared, err = pgx.CollectRows(rows, record.Scan); err != nil {
 		return err
 	}
-	return e.tx.QueryRow(ctx, `SELECT greatest(count(*) - 100, 0)`+cleared, e.args()).Scan(&e.MoreCleared)
+	return e.conn.QueryRow(ctx, `SELECT greatest(count(*) - 100, 0)`+cleared, e.args()).Scan(&e.MoreCleared)
 }
 
 func (e *evaluation) saveInvoices(ctx context.Context) error {
@@ -148,14 +143,14 @@ func (e *evaluation) saveInvoices(ctx context.Context) error {
 			e.tally.sums[resultKey{Bill: b.id, Outcome: recorded}].Cents,
 		})
 	}
-	return copyRows(ctx, e.tx, "invoice_totals", `invoice_id, carrier, account, invoice_no, currency, invoice_date, stated_cents,
+	return copyRows(ctx, e.conn, "invoice_totals", `invoice_id, carrier, account, invoice_no, currency, invoice_date, stated_cents,
 		lines, cents, transfer_cents, foots, due_date, prepaid, credited_cents, detail, recorded_cents`, rows)
 }
 
 // saveCheckpoint stores the settings, and publishes the results. An evaluation that is not incremental discards the checkpoint.
 func (e *evaluation) saveCheckpoint(ctx context.Context) error {
 	var next *checkpoint
-	if e.Incremental {
+	if e.mode.checkpoints() {
 		next = &e.next
 	}
 	var lastCopy int64
@@ -166,7 +161,7 @@ func (e *evaluation) saveCheckpoint(ctx context.Context) error {
 	if !reflect.DeepEqual(saved.Settings, e.Settings) {
 		next = nil // It would be resumed with other settings.
 	}
-	_, err := e.tx.Exec(ctx, `
+	_, err := e.conn.Exec(ctx, `
 		INSERT INTO reconcile_checkpoints (carrier, settings, sources, last_copy, checkpoint, run) VALUES ($1, $2, $3, $4, $5, $6)
 		ON CONFLICT (carrier) DO UPDATE SET settings = $2, sources = $3, last_copy = $4, checkpoint = $5, run = $6`,
 		e.Carrier, saved.Settings, saved.sources, lastCopy, next, e.run+1)

@@ -36,14 +36,14 @@ func (e *evaluation) createScope(ctx context.Context) error {
 			CREATE TEMPORARY VIEW scope_labels AS SELECT *, `+labelKey+` COLLATE "C" AS key FROM all_labels l;
 			CREATE TEMPORARY VIEW scope_findings AS TABLE findings`))
 	}
-	entries, err := store.New(e.tx).Entries(ctx, nil)
+	entries, err := store.New(e.conn).Entries(ctx, nil)
 	for _, entry := range entries {
 		if slices.Contains(e.partners.Names, entry.Name) {
 			e.accounts = append(e.accounts, entry.Accounts...)
 		}
 	}
 	if err == nil {
-		e.tables["scope_labels"] = true
+		e.conn.tables["scope_labels"] = true
 		err = e.exec(ctx, "creating temporary tables", `
 			CREATE TEMPORARY TABLE pending_keys (key text COLLATE "C" PRIMARY KEY);
 			CREATE TEMPORARY TABLE examined_keys (key text COLLATE "C" PRIMARY KEY);
@@ -67,7 +67,7 @@ func (e *evaluation) createScope(ctx context.Context) error {
 	for id := range all {
 		rows = append(rows, []any{id, before[id] != "", e.next.Copies[id] != ""})
 	}
-	if err := copyRows(ctx, e.tx, "counted_copies", "invoice_id, before, now", rows); err != nil {
+	if err := copyRows(ctx, e.conn, "counted_copies", "invoice_id, before, now", rows); err != nil {
 		return err
 	}
 	return e.analyze("staged_bills, counted_copies")(ctx)
@@ -182,15 +182,15 @@ func (e *evaluation) expandScope(ctx context.Context) error {
 }
 
 func (e *evaluation) followLinks(ctx context.Context) (more bool, err error) {
-	if _, err := e.tx.Exec(ctx, `TRUNCATE frontier`); err != nil {
+	if _, err := e.conn.Exec(ctx, `TRUNCATE frontier`); err != nil {
 		return false, err
 	}
-	added, err := e.tx.Exec(ctx, `
+	added, err := e.conn.Exec(ctx, `
 		WITH added AS (INSERT INTO examined_keys SELECT DISTINCT key FROM candidates ORDER BY 1 ON CONFLICT DO NOTHING RETURNING key),
 			listed AS (INSERT INTO scope_keys TABLE added)
 		INSERT INTO frontier TABLE added`)
 	if err == nil {
-		_, err = e.tx.Exec(ctx, `TRUNCATE candidates; ANALYZE frontier`)
+		_, err = e.conn.Exec(ctx, `TRUNCATE candidates; ANALYZE frontier`)
 	}
 	if err != nil || added.RowsAffected() == 0 {
 		return false, err
@@ -200,7 +200,7 @@ func (e *evaluation) followLinks(ctx context.Context) (more bool, err error) {
 	if err != nil {
 		return false, err
 	}
-	linked, err := e.tx.Exec(ctx, e.withLines(expandQuery), e.args())
+	linked, err := e.conn.Exec(ctx, e.withLines(expandQuery), e.args())
 	return linked.RowsAffected() > 0, err
 }
 

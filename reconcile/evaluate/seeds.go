@@ -30,7 +30,7 @@ func keysOfIntents(relation string) string {
 
 // seed lists the keys of everything that was left open, of changed invoices, and of the labels that have changed or are overdue.
 func (e *evaluation) seed(ctx context.Context) error {
-	steps := []step{e.byIndex(e.seedOpen), e.commit, e.seedCopies(e.changedCopies())}
+	steps := []step{e.byIndex(e.seedOpen), e.conn.endRange, e.seedCopies(e.changedCopies())}
 	if e.previous == nil {
 		return inOrder(ctx, append(steps, e.seedPurchases(e.begin, e.until, addPageKeys, addPageIntents), e.seedAllIntents())...)
 	}
@@ -93,7 +93,7 @@ func (e *evaluation) seedOpen(ctx context.Context) error {
 	if e.previous != nil && len(e.partners.Billers) > 1 {
 		statements = append(statements, addKeys(partnerKeys))
 	}
-	if e.Books {
+	if e.mode.forBooks() {
 		statements = append(statements, addKeys(datedKeys))
 	}
 	return e.exec(ctx, "selecting what is open", statements...)
@@ -148,7 +148,7 @@ func (e *evaluation) seedPurchases(from, until time.Time, writes ...string) step
 		}
 		var archived bool
 		if err == nil {
-			err = e.tx.QueryRow(ctx, `SELECT ($1 <= max(newest)) IS TRUE FROM archive_files`, from).Scan(&archived)
+			err = e.conn.QueryRow(ctx, `SELECT ($1 <= max(newest)) IS TRUE FROM archive_files`, from).Scan(&archived)
 		}
 		if err != nil || !archived && e.previous != nil {
 			return err
@@ -181,8 +181,8 @@ var sameParcels = `
 // seedCalls lists the intents that have new carrier calls. These include every label that was recorded long after its purchase.
 func (e *evaluation) seedCalls(ctx context.Context) error {
 	last := e.next.LastCall
-	if !e.refresh {
-		if err := e.tx.QueryRow(ctx, `SELECT coalesce(max(call_id), 0) FROM carrier_calls`).Scan(&last); err != nil {
+	if e.mode != refreshRun {
+		if err := e.conn.QueryRow(ctx, `SELECT coalesce(max(call_id), 0) FROM carrier_calls`).Scan(&last); err != nil {
 			return fmt.Errorf("finding the latest carrier call: %w", err)
 		}
 	}

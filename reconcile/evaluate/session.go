@@ -12,11 +12,11 @@
 // has happened since the month began, what is still open, and the credits that people have allocated. An evaluation is full if the
 // stored results do not add up, or if a closing month's orders are already archived.
 //
-// An incremental evaluation that is saved uses many short transactions (ranges.go), because an old snapshot slows every purchase.
+// An incremental evaluation that is saved uses many short transactions (connection.go), because an old snapshot slows every purchase.
 // The first one fixes the invoices and allocations that count, and the watermark from which the next evaluation looks for changes.
 // Each group's lines, labels and findings are read in one snapshot, and each intent's records in one, so a purchase or a void
 // during the run causes no false finding. The results are written unpublished (results.go), and take effect together with the
-// findings. A full evaluation and a dry run take the same steps in one snapshot.
+// findings. A full evaluation and a dry run take the same steps in one snapshot. See mode.go for all kinds of evaluation.
 package evaluate
 
 import (
@@ -129,14 +129,6 @@ const shadowTables = `
 func (s *Session) Close(ctx context.Context) {
 	dbconn.Close(ctx, s.conn)
 	s.locks.Close(ctx)
-}
-
-// snapshot begins the transaction of an evaluation.
-func (s *Session) snapshot(ctx context.Context) (pgx.Tx, error) {
-	if s.mode != Keep {
-		return s.db.Begin(ctx)
-	}
-	return s.conn.BeginTx(ctx, pgx.TxOptions{BeginQuery: beginSnapshot})
 }
 
 // ErrBusy is returned if the carrier is already being evaluated.

@@ -114,7 +114,7 @@ func (s *Session) settle(ctx context.Context, r Request) (map[string]bool, error
 		return nil, err
 	}
 	proved, err := e.proved(ctx)
-	e.rollback(ctx)
+	e.conn.release(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("looking for proof of in-doubt purchases: %w", err)
 	}
@@ -143,8 +143,8 @@ func (e *evaluation) scopeDoubts(ctx context.Context) error {
 
 func (e *evaluation) proved(ctx context.Context) (proved []settle.Settlement, err error) {
 	var waiting bool
-	err = e.tx.QueryRow(ctx, `SELECT EXISTS (SELECT FROM label_intents WHERE carrier = $1 AND settled_by = 'person')`, e.Carrier).Scan(&waiting)
-	if err != nil || !waiting || !e.saves {
+	err = e.conn.QueryRow(ctx, `SELECT EXISTS (SELECT FROM label_intents WHERE carrier = $1 AND settled_by = 'person')`, e.Carrier).Scan(&waiting)
+	if err != nil || !waiting || !e.mode.saves() {
 		return nil, err
 	}
 	if err := inOrder(ctx, e.prepare, e.scopeDoubts, e.byHash(e.stageLines)); err != nil {

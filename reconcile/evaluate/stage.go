@@ -154,6 +154,6 @@ func (e *evaluation) stageBills(ctx context.Context) error {
 			e.next.Copies[p.ID] = fmt.Sprintf("%.12s %t %t %s", parts, d.Informative, v.Merged, v.Carrier)
 		}
 	}
-	return copyRows(ctx, e.tx, "staged_bills",
+	return copyRows(ctx, e.conn, "staged_bills",
 		"invoice_id, bill_no, part_no, account, invoice_no, currency, invoice_date, with_informative, merge_key, origin, received, unstated, carrier", rows)
 }

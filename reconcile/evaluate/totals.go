@@ -207,7 +207,7 @@ func (e *evaluation) totalInvoice(i *reconcile.Invoice) {
 }
 
 // countsLabels is false for books that resume from a checkpoint, which may have counted later labels.
-func (e *evaluation) countsLabels() bool { return !e.Books || !e.Incremental }
+func (e *evaluation) countsLabels() bool { return e.mode != incrementalBooks }
 
 // countBought counts the labels in scope by currency, independently of what became of them.
 func (e *evaluation) countBought(ctx context.Context) error {

@@ -164,7 +164,7 @@ func (e *evaluation) sumWaiting(ctx context.Context) error {
 // foldWaiting moves the findings about waiting labels to the sums, unless the evaluation lists each label.
 func (e *evaluation) foldWaiting(findings []reconcile.Finding) []reconcile.Finding {
 	return slices.DeleteFunc(findings, func(f reconcile.Finding) bool {
-		if !e.Incremental || f.Kind != reconcile.Pending {
+		if !e.mode.resumes() || f.Kind != reconcile.Pending {
 			return false
 		}
 		k := waitingKey{Account: f.Account, Shop: f.Shop, Currency: f.Expected.Currency, OnUse: f.Why == reconcile.AwaitingUse}
