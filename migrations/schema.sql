@@ -56,7 +56,8 @@ CREATE TABLE public.archived_orders (
     currency text,
     discarded text,
     other_payer boolean,
-    nothing_to_refund boolean
+    nothing_to_refund boolean,
+    tax_basis jsonb
 );
 
 -- outbox/internal/intent: Each accepted order, with its state and its count of open calls.
@@ -642,6 +643,12 @@ WITH (fillfactor='20');
 -- outbox/maintenance: The erased orders that were returns, which their request no longer says.
 CREATE TABLE public.erased_returns (
     intent_id uuid NOT NULL
+);
+
+-- outbox/maintenance: What erased orders said about tax and customs, until they are archived.
+CREATE TABLE public.erased_tax_bases (
+    intent_id uuid NOT NULL,
+    basis jsonb NOT NULL
 );
 
 -- outbox/maintenance: The orders that are due for erasure.
@@ -1669,6 +1676,9 @@ ALTER TABLE ONLY public.document_stores
 ALTER TABLE ONLY public.erased_returns
     ADD CONSTRAINT erased_returns_pkey PRIMARY KEY (intent_id);
 
+ALTER TABLE ONLY public.erased_tax_bases
+    ADD CONSTRAINT erased_tax_bases_pkey PRIMARY KEY (intent_id);
+
 ALTER TABLE ONLY public.erasure_queue
     ADD CONSTRAINT erasure_queue_pkey PRIMARY KEY (intent_id);
 
@@ -2271,6 +2281,9 @@ CREATE TRIGGER invoices_take_their_lines AFTER DELETE ON public.invoices REFEREN
 -- outbox/maintenance: Erases an order's personal data in other tables when erased_at is set.
 CREATE TRIGGER label_intents_erase AFTER UPDATE OF erased_at ON public.label_intents FOR EACH ROW WHEN (((old.erased_at IS NULL) AND (new.erased_at IS NOT NULL))) EXECUTE FUNCTION public.erase_order();
 
+-- outbox/maintenance: Keeps an order's tax basis when erased_at is set.
+CREATE TRIGGER label_intents_keep_tax_basis AFTER UPDATE OF erased_at ON public.label_intents FOR EACH ROW WHEN (((old.erased_at IS NULL) AND (new.erased_at IS NOT NULL))) EXECUTE FUNCTION public.keep_tax_basis();
+
 -- internal/derived: Marks an order that ends without a label, or changes after its first call or its end.
 CREATE TRIGGER label_intents_mark_changed AFTER UPDATE ON public.label_intents FOR EACH ROW WHEN (((old.finished_at IS NOT NULL) OR (new.end_reason IS NOT NULL) OR ((old.calls > 0) AND (new.finished_at IS NULL) AND ((old.remote_id IS DISTINCT FROM new.remote_id) OR ((old.request)::text IS DISTINCT FROM (new.request)::text))))) EXECUTE FUNCTION public.record_intent_change();
 
@@ -2709,6 +2722,20 @@ BEGIN
         EXISTS (SELECT FROM erased_returns WHERE intent_id = intent));
 END $function$;
 
+-- outbox/maintenance: Copies the tax basis of an order that is being erased.
+CREATE OR REPLACE FUNCTION public.keep_tax_basis()
+ RETURNS trigger
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET search_path TO 'public', 'pg_temp'
+AS $function$
+BEGIN
+    INSERT INTO erased_tax_bases
+    SELECT NEW.intent_id, basis FROM tax_basis_of(OLD.request::jsonb) AS basis WHERE basis IS NOT NULL
+    ON CONFLICT DO NOTHING;
+    RETURN NULL;
+END $function$;
+
 -- outbox/shippable: Returns the date in a time zone, or in UTC if the zone is unknown.
 CREATE OR REPLACE FUNCTION public.local_date(moment timestamp with time zone, zone_name text)
  RETURNS text
@@ -3066,3 +3093,30 @@ BEGIN
             AND lost_since < release_0_4_retired_at()
     );
 END $function$;
+
+-- reconcile/evaluate: Returns what an order says about tax and customs, also after its erasure.
+CREATE OR REPLACE FUNCTION public.tax_basis(intent uuid)
+ RETURNS jsonb
+ LANGUAGE plpgsql
+ STABLE SECURITY DEFINER
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+ SET search_path TO 'public', 'pg_temp'
+AS $function$
+DECLARE
+    stored jsonb := (SELECT request::jsonb FROM label_intents WHERE intent_id = intent AND erased_at IS NULL);
+BEGIN
+    IF stored IS NOT NULL THEN
+        RETURN tax_basis_of(stored);
+    END IF;
+    RETURN coalesce(
+        (SELECT basis FROM erased_tax_bases WHERE intent_id = intent),
+        (SELECT a.tax_basis FROM archived_orders AS a WHERE intent_id = intent AND lost_no = 0));
+END $function$;
+
+-- reconcile/evaluate: Derives the tax basis from a stored request.
+CREATE OR REPLACE FUNCTION public.tax_basis_of(request jsonb)
+ RETURNS jsonb
+ LANGUAGE sql
+ IMMUTABLE
+RETURN CASE WHEN (request ? 'ship_from'::text) THEN jsonb_strip_nulls(jsonb_build_object('country', ((request -> CASE (request ->> 'return'::text) WHEN 'true'::text THEN 'ship_to'::text ELSE 'ship_from'::text END) -> 'country'::text), 'abroad', NULLIF((((request -> 'ship_from'::text) -> 'country'::text) <> ((request -> 'ship_to'::text) -> 'country'::text)), false), 'declared_cents', (SELECT sum((((item.item ->> 'quantity'::text))::numeric * ((item.item ->> 'unit_value_cents'::text))::numeric)) AS sum FROM jsonb_path_query(tax_basis_of.request, '$."customs"."items"[*]'::jsonpath) item(item)), 'declared_currency', ((request -> 'customs'::text) -> 'currency'::text), 'price_has_tax', NULLIF((COALESCE(((request ->> 'revision'::text))::integer, 0) < 4), false))) ELSE NULL::jsonb END;

@@ -34,7 +34,6 @@ func (a *audit) close() Verdict {
 	for _, state := range a.states {
 		a.Standings = append(a.Standings, state())
 	}
-	a.findImportTax()
 	a.flagExcessCredits()
 	a.listCredits()
 	for _, p := range a.postings {

@@ -31,6 +31,15 @@ const (
 	// CauseCredit is any credit or refund, and CauseBeforeSince a charge from before [Rules.Since].
 	CauseCredit      Cause = "credit"
 	CauseBeforeSince Cause = "before_since"
+	// CauseLabelFee is a reseller's few cents for a label, and CauseParcelFee any other fee that names a label.
+	CauseLabelFee  Cause = "label_fee"
+	CauseParcelFee Cause = "parcel_fee"
+	// CauseDeclared is customs charges that a declaration makes plausible. Those of an unknown order have their kind as the cause.
+	CauseDeclared Cause = "declared_goods"
+	// CauseSharedSurcharge is the part of a surcharge on a whole invoice that is for repeated freight or void labels.
+	CauseSharedSurcharge Cause = "shared_surcharge"
+	// CauseTaxRate is the part of a tax that is above the lawful rate.
+	CauseTaxRate Cause = "tax_rate"
 
 	surchargePrefix = "surcharge:"
 )
@@ -62,7 +71,7 @@ func (c Cause) ReviewGroup() ReviewGroup {
 	switch name, named := c.Surcharge(); {
 	case named && correctionName.MatchString(name):
 		return Corrections
-	case named, c == CauseRate, c == CauseFuel:
+	case named, c == CauseRate, c == CauseFuel, c == CauseParcelFee:
 		return HigherPrices
 	case slices.Contains([]Cause{CauseResidential, CauseArea, CauseWeight, CauseAddress, CauseReturn, CauseCorrection}, c):
 		return Corrections
@@ -70,6 +79,24 @@ func (c Cause) ReviewGroup() ReviewGroup {
 		return BillingErrors
 	}
 	return ReviewGroup(c)
+}
+
+// costKind returns the kind under which the amounts of a cause are booked.
+func (c Cause) costKind() invoice.Kind {
+	switch kind := invoice.Kind(c); {
+	case c == CauseTaxRate:
+		return invoice.Tax
+	case c == CauseParcelFee, c == Cause(InvoiceLevelCharge):
+		return invoice.InvoiceLevel
+	case kind == invoice.Rounding, classOf(invoice.Line{Kind: kind}) == classCustoms:
+		return kind
+	}
+	return invoice.Freight
+}
+
+// InTaxes reports whether a cause explains a part of the bucket [Taxes]. The cause [TaxOrDuty] has the rest of that bucket.
+func (c Cause) InTaxes() bool {
+	return c == CauseDeclared || classOf(invoice.Line{Kind: c.costKind()}) == classCustoms
 }
 
 // CauseOrKind returns the finding's cause. The kind explains a finding that has none.
@@ -81,7 +108,7 @@ func (f Finding) ReviewGroup() ReviewGroup {
 	switch {
 	case f.Why == usualCorrections:
 		return Corrections
-	case f.Kind == SmallDifferences:
+	case f.Kind.OfManyParcels():
 		return ReviewGroup(f.Kind)
 	}
 	return f.CauseOrKind().ReviewGroup()
@@ -93,12 +120,27 @@ type CauseTotal struct {
 	Cause Cause
 	// Sum counts parcels, or lines if they belong to none. It is before tax, and before the credits of later invoices.
 	Sum
-	// Routine is the part of Sum that is within each parcel's allowance.
-	Routine Sum
-	// FindingID names the [SmallDifferences] finding that questions Routine, or is empty.
+	// Routine is the part of Sum that counts towards the invoice's limit, unless Grounded says that it has a ground.
+	Routine  Sum
+	Grounded int64 `json:",omitempty"`
+	// FindingID names the finding that questions Routine, or is empty.
 	FindingID string `json:",omitempty"`
 	// Withheld is the part of Sum that findings withhold now. It is not stored, because a decision changes it.
 	Withheld int64 `json:"-"`
+}
+
+// ApprovedUnquoted returns how much of an invoice the rules approve without a quote, before tax and credits. The first amount has no
+// ground, but is within the invoice's limit. The second has another ground than a quote.
+func ApprovedUnquoted(causes []CauseTotal) (withinLimit, grounded int64) {
+	for _, t := range causes {
+		switch {
+		case t.Cause == CauseDeclared, t.Cause == CauseLabelFee:
+			grounded += t.Cents
+		case t.FindingID == "":
+			withinLimit, grounded = withinLimit+t.Routine.Cents-t.Grounded, grounded+t.Grounded
+		}
+	}
+	return withinLimit, grounded
 }
 
 // causeOfLine returns the cause that a line states.

@@ -8,16 +8,17 @@ import (
 )
 
 // Difference is what one invoice bills a parcel or an account beyond the quote, for one cause. Amounts are in minor units.
-// Tax and duty are not included, because they have their own [Bucket].
+// Tax and duty are included only if [Cause.InTaxes].
 type Difference struct {
 	// Line is the first of its lines.
 	Line  *Charge
 	Cause Cause
 	Cents int64
 
-	// Routine is the part of Cents that the allowance or a tolerance approves. The other fields are set only with it.
+	// Routine is the part of Cents that is approved unless [Rules.JudgeTogether] withholds it. The other fields are set only with it.
 	Routine int64
-	// Quoted is the label's price. Credited is how much of Routine the carrier has given back, and Tax is the tax on the rest.
+	// Quoted is the label's price, or the taxed amount for [CauseTaxRate].
+	// Credited is how much of Routine the carrier has given back, and Tax is the tax on the rest.
 	Quoted, Credited, Tax int64
 	// Late is true if the parcel's freight is not on this invoice.
 	Late bool
@@ -32,8 +33,15 @@ func (a *audit) listDifferences() {
 		line  *Charge
 	}
 	index := make(map[key]int)
-	for _, p := range filter(a.postings, func(p *posting) bool { return p.excess != 0 && classOf(p.lines[0].Line) != classCustoms }) {
-		for _, d := range p.differences(a.sharesOf(p), a.creditRoutine(p)) {
+	for _, p := range filter(a.postings, func(p *posting) bool { return p.excess != 0 }) {
+		differences := p.routineOfVoid()
+		for _, d := range differences {
+			p.excess -= d.Cents
+		}
+		if p.excess != 0 && (!p.isCustoms() || p.cause.InTaxes()) {
+			differences = append(differences, p.differences(a.sharesOf(p), a.creditRoutine(p))...)
+		}
+		for _, d := range differences {
 			k := key{InvoiceKey: d.Line.invoiceKey(), label: p.label, cause: d.Cause}
 			if p.label == nil {
 				k.line = d.Line
@@ -47,6 +55,8 @@ func (a *audit) listDifferences() {
 		}
 	}
 }
+
+func (p *posting) isCustoms() bool { return classOf(p.lines[0].Line) == classCustoms }
 
 // itemise divides a posting's excess among its lines. Fuel has the cause of the charge that it is printed below.
 func (p *posting) itemise() (shares []causeShare) {
@@ -92,6 +102,9 @@ func (a *audit) sharesOf(p *posting) (shares []causeShare) {
 // smallest shares first.
 func (p *posting) differences(shares []causeShare, credited int64) (all []Difference) {
 	routine := p.routine
+	if p.cause.Unquoted() && len(p.applications) > 0 { // Its own invoice reverses the charge.
+		routine = 0
+	}
 	slices.SortStableFunc(shares, func(x, y causeShare) int {
 		return cmp.Or(trueFirst(x.cents == credited, y.cents == credited), cmp.Compare(x.cents, y.cents))
 	})
@@ -107,10 +120,10 @@ func (p *posting) differences(shares []causeShare, credited int64) (all []Differ
 // creditRoutine returns how much of a routine difference the label's spare credits give back. This is how credits for single
 // parcels settle a [SmallDifferences] finding. A credit that such a difference explains needs no review.
 func (a *audit) creditRoutine(p *posting) (credited int64) {
-	if p.routine == 0 {
+	if p.routine == 0 || p.lines[0].number() == "" { // An account's credits are unrelated to its charges.
 		return 0
 	}
-	for _, credit := range slices.DeleteFunc(a.spareCredits(p), func(c *posting) bool { return c.date() < p.date() }) {
+	for _, credit := range filter(a.spareCredits(p), func(c *posting) bool { return c.date() >= p.date() && c.isCustoms() == p.isCustoms() }) {
 		cents := min(credit.open-credit.returnsRoutine, p.routine-credited)
 		credited, credit.returnsRoutine = credited+cents, credit.returnsRoutine+cents
 		if credit.open <= credit.returnsRoutine+Prorate(p.tax.cents, cents, p.amount) && !a.decided(credit.finding.ID) {

@@ -28,6 +28,11 @@ const (
 	classes
 )
 
+// CustomsKinds are the kinds of line whose ground is in the label's [TaxBasis].
+func CustomsKinds() []invoice.Kind {
+	return []invoice.Kind{invoice.Tax, invoice.Duty, invoice.ImportTax, invoice.Brokerage}
+}
+
 func classOf(l invoice.Line) class {
 	if l.Kind == invoice.Unknown {
 		l.Kind = l.CostKind()

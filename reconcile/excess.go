@@ -17,14 +17,16 @@ func (a *audit) postExcess(l *Label, lines []*Charge, b Bucket, f Finding) *post
 	return p
 }
 
-// parcels returns the postings of [audit.postExcess] by label and currency, oldest first.
+// parcels returns the postings of [audit.postExcess] by label and currency, oldest first. A day's fees come last.
 func (a *audit) parcels() [][]*posting {
 	type key struct {
 		label    *Label
 		currency string
 	}
 	all := filter(a.postings, func(p *posting) bool { return p.judged })
-	slices.SortStableFunc(all, func(x, y *posting) int { return cmp.Compare(x.date(), y.date()) })
+	slices.SortStableFunc(all, func(x, y *posting) int {
+		return cmp.Or(cmp.Compare(x.date(), y.date()), trueFirst(x.cause != CauseParcelFee, y.cause != CauseParcelFee))
+	})
 	return groupBy(all, func(p *posting) key { return key{p.label, p.lines[0].Amount.Currency} })
 }
 
@@ -32,8 +34,13 @@ func (a *audit) parcels() [][]*posting {
 // withholds the excess of an invoice that would take the total beyond the allowance. A later invoice therefore never
 // reopens an earlier one, which may have been paid.
 func (a *audit) judgeParcels() {
+	// Fees have a finding of their own, because they are booked and claimed apart from the freight.
+	type key struct {
+		InvoiceKey
+		fees bool
+	}
 	for _, parcel := range a.parcels() {
-		for _, parts := range groupBy(parcel, func(p *posting) InvoiceKey { return p.lines[0].invoiceKey() }) {
+		for _, parts := range groupBy(parcel, func(p *posting) key { return key{p.lines[0].invoiceKey(), p.cause == CauseParcelFee} }) {
 			a.judgeInvoiceOf(parcel, parts)
 		}
 	}
@@ -158,8 +165,12 @@ func (p *posting) inOtherCurrency() bool {
 	return !p.label.CostUnknown && p.lines[0].Amount.Currency != p.quote.Currency
 }
 
-// The default allowance is 25% of the quote, within these bounds in minor units.
-const minAllowance, maxAllowance = 500, 5000
+// The default allowance is 25% of the quote, within these bounds in US cents.
+const minAllowance, maxAllowance = 5 * dollar, 50 * dollar
+
+func defaultAllowance(quote carrier.Money) int64 {
+	return min(max(worth(minAllowance, quote.Currency), quote.Cents/4), worth(maxAllowance, quote.Currency))
+}
 
 // allows reports whether the parcel of a posting may cost so much more than its quote.
 func (r Rules) allows(excess int64, p *posting) bool {
@@ -169,7 +180,7 @@ func (r Rules) allows(excess int64, p *posting) bool {
 	case set:
 		return t.Over.covers(excess, p.quote.Cents)
 	}
-	return excess <= min(max(minAllowance, p.quote.Cents/4), maxAllowance)
+	return excess <= defaultAllowance(carrier.Money{Cents: p.quote.Cents, Currency: p.lines[0].Amount.Currency})
 }
 
 // decided reports whether a person has decided a finding, or allocated a credit to it.

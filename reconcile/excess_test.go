@@ -146,7 +146,9 @@ func TestChargesBeforeTheFirstDay(t *testing.T) {
 	for text, want := range map[string]string{
 		"freight 40 | weight 9 | adjustment -3": "46.00 0.00",
 		"freight 40 | freight 40":               "40.00 40.00; possible_duplicate_line I2 40.00",
-		"invoice_level 400 | invoice_level 401": "400.00 401.00; invoice_level_charge I2 401.00",
+		"invoice_level 250 | invoice_level 251": "250.00 251.00; invoice_level_charge I2 251.00",
+		"freight 250.01":                        "0.00 250.01; billed_no_label I1 250.01",
+		"freight 40, duty 1000.01":              "40.00 1000.01; billed_no_label I1 1000.01",
 	} {
 		v := r.Judge(reconcile.Group{Charges: statement(t, text)})
 		require.Equal(t, want, outcome(v), text)

@@ -61,6 +61,8 @@ const (
 	DisputedCharge        Kind = "disputed_charge"
 	// SmallDifferences is about the parcels of one invoice that are each within their allowance, but unusual together.
 	SmallDifferences Kind = "small_differences"
+	// Unverified is about the amounts of one invoice that have no quote and no other ground.
+	Unverified Kind = "unverified_charges"
 
 	// About a label.
 
@@ -80,6 +82,9 @@ const (
 	DoubtUnbilled       Kind = "doubt_unbilled"
 	IntentSettled       Kind = "intent_settled"
 )
+
+// OfManyParcels reports whether a finding of this kind adds up parcels of one invoice, and has no lines of its own.
+func (k Kind) OfManyParcels() bool { return k == SmallDifferences || k == Unverified }
 
 // MayBeMisread reports whether reading the file with other options, such as a column map, could resolve a finding of this kind.
 func (k Kind) MayBeMisread() bool {
@@ -184,7 +189,7 @@ type Finding struct {
 
 	// Cause may be empty: see [Finding.CauseOrKind].
 	Cause Cause
-	// Parcels is the number of parcels in a [SmallDifferences] finding, or of labels in a total of [Pending] ones.
+	// Parcels is the number of parcels in a finding of [Kind.OfManyParcels], or of labels in a total of [Pending] ones.
 	Parcels int64
 	// GroupKey is the [Group.TrackingNo] of the group that produced the finding, or is empty.
 	GroupKey string

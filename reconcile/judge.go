@@ -68,6 +68,8 @@ type Verdict struct {
 	Credits []Credit
 	// Differences explain what is billed beyond the quotes.
 	Differences []Difference
+	// Shortfalls has the parts of the quotes that a surcharge on the whole invoice bills.
+	Shortfalls []Difference
 }
 
 // Application is the part of a credit that settled a charge, in minor units. The credit and the charge
@@ -107,7 +109,7 @@ func (r Rules) postAll(m matching, repeats []*repeat) *audit {
 	a := &audit{Rules: r, matching: m}
 	a.markRepeats(repeats)
 	a.allocateTax(m.lines)
-	a.sumParcelFees(filter(m.lines, a.counts))
+	a.findImportTax()
 	for _, found := range repeats {
 		a.postRepeat(found)
 	}
@@ -146,10 +148,8 @@ func (a *audit) postByItself(l *Label, c *Charge) bool {
 		a.Placements = append(a.Placements, Placement{Charge: c, Bucket: Taxes, Label: l})
 	case c.Kind == invoice.Unknown && a.decided(aboutUnknown(c).ID):
 		a.postUnknown(l, c)
-	case classOf(c.Line) == classFee && !a.group.isOnlyEvidence(c):
+	case classOf(c.Line) == classFee && !a.group.isOnlyEvidence(c), c.isResellerFee(l):
 		a.postFee(l, c)
-	case c.isResellerFee(l):
-		a.post(l, []*Charge{c}, InvoiceLevel, aboutLine(InvoiceLevelCharge, Info, OfTheInvoice, *c).nothingExpected())
 	default:
 		return false
 	}
@@ -169,7 +169,7 @@ func (g Group) isOnlyEvidence(c *Charge) bool {
 func (a *audit) postLabel(l *Label, charges []*Charge, contested bool) {
 	// A charge for a label with nothing to refund needs review, even if the label was scanned.
 	if l.free() || l.NothingToRefund && slices.ContainsFunc(charges, func(c *Charge) bool { return c.Amount.Cents > 0 }) {
-		a.stand(l, a.postVoid(l, a.checkedEntries(l, charges)))
+		a.stand(l, a.postVoid(l, charges))
 		return
 	}
 	if l.usedAfterVoid() {

@@ -464,7 +464,7 @@ func TestJudge(t *testing.T) {
 			charges{charge(), charge(kind(invoice.Tax), lineNo(2)), charge(kind(invoice.InvoiceLevel), lineNo(3))},
 			told{
 				lines{"tax 8.40", "invoice_level 8.40", "matched 8.40"},
-				lines{"info invoice_level_charge belongs_to_the_invoice 8.40"},
+				lines{"warning invoice_level_charge fee_on_top_of_the_price 8.40"},
 				lines{"billed"},
 			},
 		},

@@ -11,10 +11,12 @@
 //
 // Design decisions:
 //
+//   - Every approved amount has a ground: a quote, a customs declaration, a lawful rate of tax, the account's usual prices or a
+//     person's decision. An amount without one is withheld, or is routine and counts towards its invoice's one limit. See [Rules.JudgeTogether].
 //   - One allowance covers a parcel's total, because carriers print the same correction under different names and on different invoices.
 //     Invoices use it in date order, so a later one never reopens a paid one.
-//   - Approved differences are judged again for the whole invoice, because an allowance alone would pass a 20% overcharge on every
-//     parcel.
+//   - Routine differences are also withheld if they form a pattern, because a small invoice could otherwise have a 20% overcharge on
+//     every parcel.
 //   - Findings take their amounts from the balance, after credits are applied. Holds, claims and journals add up findings, so they agree.
 //   - A credit stays on the invoice that prints it, as on the carrier's statement. pay and hold therefore still add up to each total, and
 //     to_pay offsets negative invoices across the account.
@@ -84,6 +86,9 @@ type Label struct {
 	OtherPayer bool
 	// NothingToRefund is true for a void label that the carrier bills only if it is scanned. No refund follows its void.
 	NothingToRefund bool
+
+	// TaxBasis is needed only if the label has tax or customs charges.
+	TaxBasis
 }
 
 // free reports whether nothing is owed for the label: it is void and was not used.

@@ -45,6 +45,8 @@ type Rules struct {
 
 	// Approvals has the amount that a person approved, by finding id.
 	Approvals map[string]Stake
+	// Accepted has the amounts of those approvals that say that a charge is right, which a write-off does not.
+	Accepted map[string]int64
 	// Decided has the ids of the findings that a person has decided. If the value is true, the finding stays whatever the allowance,
 	// the tolerances and RefundDays say.
 	Decided map[string]bool

@@ -24,7 +24,7 @@ func (parts Parts) Total() (cents int64) {
 
 // describeParts lists the charges of a questioned posting in its finding.
 func (p *posting) describeParts() {
-	if p.questioned == 0 || p.finding.Kind == SmallDifferences {
+	if p.questioned == 0 || p.finding.Kind.OfManyParcels() {
 		return
 	}
 	var parts Parts

@@ -115,8 +115,9 @@ type Payable struct {
 	Fixed *FixedOffsets
 	// Refunds has what its credits settle of other invoices' charges, or is nil.
 	Refunds *FixedOffsets
-	// AboveQuotes is the sum of its routine differences that are approved without review, before tax and credits.
-	AboveQuotes int64
+	// AboveQuotes is what the rules approve within its limit, and WithoutQuote what they approve on another ground than a quote.
+	// Both are before tax and credits.
+	AboveQuotes, WithoutQuote int64
 }
 
 // Approved returns the part of the total that is not held.

@@ -23,9 +23,6 @@ type audit struct {
 	// onGoods marks the tax lines that are booked as import tax.
 	onGoods map[*Charge]bool
 
-	// parcelFees is the sum of each invoice's small fees for each parcel.
-	parcelFees map[parcelKey]int64
-
 	postings []*posting
 	// states give each label's state once the credits have been applied.
 	states []func() Standing
@@ -64,6 +61,8 @@ type posting struct {
 	quote        carrier.Money
 	// allowed is the part of the excess that uses the allowance. routine also includes what tolerances approve.
 	allowed, routine int64
+	// ifLive has the routine differences that the lines of a void label would have if the label were live.
+	ifLive []*posting
 	// strict is true if a tolerance or a decision withholds the excess, whatever the allowance.
 	strict bool
 
@@ -82,7 +81,7 @@ type posting struct {
 	exceedsCharges bool
 	// allocated and allocatedTax are what people's allocations settle of a charge.
 	allocated, allocatedTax int64
-	// disputes is the posting that has the line, if this one only carries a person's dispute of it.
+	// disputes is the posting that has the lines, if this one only concerns a part of their amount.
 	disputes *posting
 }
 

@@ -111,21 +111,25 @@ func completePrice(priced, entries []*entry, cost carrier.Money) {
 
 // postPrice compares the lines of a price with a cost.
 func (a *audit) postPrice(l *Label, price []*Charge, cost carrier.Money) *posting {
-	if total := sum(price); total.Currency == cost.Currency && total.Cents < cost.Cents && sharesSurcharge(price) {
-		cost = total
-	}
 	above := AboveCost
 	if cost.Cents < l.Cost.Cents { // The cost is one invoice's share of a label with several pieces.
 		above = AboveShipmentCost
+	}
+	if l.PriceHasTax {
+		cost = a.withoutTax(cost, price)
+	}
+	if total := sum(price); total.Currency == cost.Currency && total.Cents < cost.Cents && sharesSurcharge(price) {
+		a.Shortfalls = append(a.Shortfalls, Difference{Line: price[0], Cents: cost.Cents - total.Cents})
+		cost = total
 	}
 	differs := func(kind Kind, severity Severity, why Reason) Finding {
 		return aboutLines(kind, severity, why, price).expecting(cost)
 	}
 	switch total := sum(price); {
-	case l.CostUnknown && total.Cents > a.Limits.unpriced():
+	case l.CostUnknown && total.Cents > a.Limits.unpriced(total.Currency):
 		return a.question(l, price, Unknown, aboutLines(PriceUnknown, Warning, AboveLimit, price).nothingExpected())
 	case l.CostUnknown && total.Cents != 0:
-		return a.post(l, price, Unknown, aboutLines(PriceUnknown, Info, NoPrice, price))
+		return a.post(l, price, Unknown, aboutLines(PriceUnknown, Info, NoPrice, price)).leaveToInvoice()
 	case total == cost:
 		return a.approve(l, price, Matched)
 	case total.Currency != cost.Currency:

@@ -43,6 +43,11 @@ const (
 	InsideTolerance    Reason = "difference_is_within_the_tolerance"
 	OfTheInvoice       Reason = "belongs_to_the_invoice"
 	AboveLimit         Reason = "above_the_limit_in_the_rules"
+	AboveInvoiceLimit  Reason = "above_the_limit_of_the_invoice"
+	BesideThePrice     Reason = "fee_on_top_of_the_price"
+	AboveLawfulRate    Reason = "tax_above_the_lawful_rate"
+	NotDeclared        Reason = "domestic_parcel_without_a_declaration"
+	AboveDeclaredValue Reason = "implausible_for_the_declared_value"
 	CreditAboveCharges Reason = "credited_more_than_was_billed"
 
 	billedWithNothingToRefund Reason = "billed_although_the_void_had_nothing_to_refund"

@@ -170,7 +170,7 @@ func (a *audit) markRepeats(repeats []*repeat) {
 	for _, r := range repeats {
 		for _, c := range r.lines {
 			a.repeated[c] = true
-			if c.number() == "" && (c.Kind == invoice.Tax || c.Amount.Cents <= a.Limits.FeeLimit()) {
+			if c.number() == "" && (c.Kind == invoice.Tax || c.Amount.Cents <= a.Limits.FeeLimit(c.Amount.Currency)) {
 				a.repeatedOnAccount[accountSum{c.invoiceKey(), classOf(c.Line)}] += c.Amount.Cents
 			}
 		}

@@ -47,7 +47,7 @@ func repeatsOfAccount(lines []*Charge) (repeats []*repeat) {
 // isAccountCharge is false for the lines that are often equal because each is for another parcel or request.
 func isAccountCharge(c *Charge, e *entry) bool {
 	if classOf(c.Line) == classFee {
-		return c.Origin == "" || magnitude(c.Amount.Cents) > MaxParcelFee
+		return c.Origin == "" || !c.isSmallFee()
 	}
 	return (c.Kind == invoice.Tax || slices.Contains(SurchargeKinds(), c.Kind)) && !c.isSharedSurcharge() && !e.hasFreight()
 }

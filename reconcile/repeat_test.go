@@ -67,12 +67,12 @@ func TestTheTaxOnARepeatIsWithheldOnce(t *testing.T) {
 
 func TestAResellersFeeIsDueOnce(t *testing.T) {
 	t.Parallel()
-	debits := statement(t, strings.Repeat("freight 1, ", 12))
+	debits := statement(t, strings.Repeat("freight 0.10, ", 12))
 	for i := range debits {
 		debits[i].Origin = invoice.Feed
 	}
 	resold := label(func(l *reconcile.Label) { l.Resold = true })
-	require.Equal(t, money{1_00, 11_00, 8_40}, moneyOf(rules.Judge(reconcile.Group{Labels: []reconcile.Label{resold}, Charges: debits})))
+	require.Equal(t, money{10, 1_10, 8_40}, moneyOf(rules.Judge(reconcile.Group{Labels: []reconcile.Label{resold}, Charges: debits})))
 }
 
 func TestARepeatAwaitsNoRefund(t *testing.T) {

@@ -21,13 +21,13 @@ func SurchargeAgrees(surcharge, shortfall, shipments int64) bool {
 
 // isSharedSurcharge reports whether the line is a surcharge on a whole invoice that its labels' prices explain.
 func (c *Charge) isSharedSurcharge() bool {
-	return c.Invoice != nil && c.Invoice.SharedSurcharge && c.number() == "" && c.Reference == "" && !c.Correction &&
+	return c.Invoice != nil && c.Invoice.SharedSurcharge > 0 && c.number() == "" && c.Reference == "" && !c.Correction &&
 		slices.Contains(SurchargeKinds(), c.Kind)
 }
 
 // sharesSurcharge reports whether a surcharge on the whole invoice makes up what a price on it lacks.
 func sharesSurcharge(price []*Charge) bool {
-	return len(price) > 0 && price[0].Invoice != nil && price[0].Invoice.SharedSurcharge
+	return len(price) > 0 && price[0].Invoice != nil && price[0].Invoice.SharedSurcharge > 0
 }
 
 func (e *entry) sharesSurcharge() bool { return sharesSurcharge(e.price()) }

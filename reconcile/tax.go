@@ -4,6 +4,7 @@ import (
 	"math/big"
 	"slices"
 
+	"waybill/carrier"
 	"waybill/carrier/invoice"
 )
 
@@ -13,13 +14,18 @@ type InvoiceSums struct {
 	// Tax is the sum of the tax lines that have no tracking number. TaxBase is the sum of the taxable
 	// lines that have no tax of their own.
 	Tax, TaxBase int64
+	// TaxCredits is the part of TaxBase that credits deduct. Country is the shipper's, or is empty. Both are set only with Tax.
+	TaxCredits int64  `json:",omitempty"`
+	Country    string `json:",omitempty"`
+	// Lines is the number of the invoice's lines.
+	Lines int64 `json:"-"`
 	// Fees is the sum of the account fees that are each within [Limits.AccountFees].
 	Fees int64
 	// Prepaid is true if the lines were debited from a prepaid account.
 	Prepaid bool
-	// SharedSurcharge is true if the invoice bills surcharges without a tracking number, and they are what its
-	// labels' prices lack. See [SurchargeAgrees].
-	SharedSurcharge bool `json:",omitempty"`
+	// SharedSurcharge is what the invoice's parcels lack of their prices, if its surcharges without a tracking number bill that
+	// amount. Otherwise it is 0. See [SurchargeAgrees].
+	SharedSurcharge int64 `json:"Shared,omitempty"`
 }
 
 // levy is the tax on a line. It is estimated if it is a share of the tax on a whole invoice.
@@ -58,9 +64,14 @@ func (a *audit) allocateTax(lines []*Charge) {
 			a.levy(own, repeats, cents, repeated, false) // Their share could be less than the tax that was repeated with them.
 			taxes, base, tax, net = without(taxes, own...), without(base, repeats...), tax-cents, net-repeated
 		}
-		if !isLevied(tax, net) || len(base) == 0 {
+		basis, charged := taxBasisOf(a.labelOf[lines[0]]), chargedBase(base)
+		excess := excessTax(basis.Country, tax, charged, int64(len(base)))
+		// A parcel that has crossed a border may also have the tax of the other country, which is judged like duty.
+		if _, declared := basis.declared(); !isLevied(tax, net) || len(base) == 0 || excess > 0 && (declared || basis.Abroad) {
 			continue
 		}
+		a.postExcessTax(taxes, excess, charged)
+		tax -= excess
 		if net == 0 { // The invoice reverses its own charge, or replaces it with an equal one.
 			positive := func(c *Charge) bool { return c.Amount.Cents > 0 }
 			tax, net = sum(filter(taxes, positive)).Cents, sum(filter(base, positive)).Cents
@@ -74,7 +85,10 @@ func (a *audit) allocateInvoiceTax(first *Charge, taxes, base []*Charge) {
 	if sums == nil {
 		a.levy(taxes, nil, 0, 0, true)
 	} else if tax := sums.Tax - a.repeatedOnAccount[accountSum{first.invoiceKey(), classCustoms}]; isLevied(tax, sums.TaxBase) {
-		a.levy(taxes, base, tax, sums.TaxBase, tax != 0)
+		charged := sums.TaxBase + sums.TaxCredits
+		excess := excessTax(sums.Country, tax, charged, sums.Lines)
+		a.postExcessTax(taxes, Prorate(excess, sum(taxes).Cents, tax), charged)
+		a.levy(taxes, base, tax-excess, sums.TaxBase, tax != 0)
 	}
 }
 
@@ -89,6 +103,22 @@ func (a *audit) levy(taxes, base []*Charge, tax, net int64, estimated bool) {
 		share := Prorate(tax, running, net) - allocated
 		a.tax[c], allocated = levy{share, estimated}, allocated+share
 	}
+}
+
+// withoutTax returns a cost that includes tax without it, at the rate that was levied on the lines of a price.
+func (a *audit) withoutTax(cost carrier.Money, price []*Charge) carrier.Money {
+	net, gross := sum(price).Cents, sum(price).Cents
+	for _, c := range price {
+		gross += a.tax[c].cents
+	}
+	switch {
+	case gross == net:
+	case magnitude(gross-cost.Cents) <= taxRounding:
+		cost.Cents = net
+	default:
+		cost.Cents = Prorate(cost.Cents, net, gross)
+	}
+	return cost
 }
 
 func isTaxable(c *Charge) bool { return !slices.Contains(UntaxedKinds(), c.Kind) }

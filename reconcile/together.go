@@ -16,10 +16,9 @@ const (
 	usualCorrections    Reason = "corrections_add_up"
 )
 
-// The limits on the routine differences of one invoice: a share of its quotes, and an amount in minor units.
+// The routine differences of one invoice form a pattern if they exceed a share of its quotes.
 const (
 	maxRoutinePercent = 2
-	maxRoutineCents   = 50_000
 	// minParcels keeps chance on a small invoice from looking like a pattern.
 	minParcels = 5
 )
@@ -36,15 +35,19 @@ type RoutineTotal struct {
 	Cause Cause
 	Sum
 	Credited, Tax int64
+	// Base is the amount that was taxed, for [CauseTaxRate].
+	Base int64
 }
 
-// JudgeTogether withholds an invoice's routine differences if they exceed a limit, or raise the price of most parcels. volume has
-// the parcels and the quotes to compare them with. Optional totals count the distinct parcels to which the limits apply: that for
-// [CauseSeveral] all of them, and those named after [Corrections] and [HigherPrices] the parcels with such causes.
-//
-// It returns a verdict without placements, and the id of the finding for each cause that it questions.
-func (r Rules) JudgeTogether(v *Version, volume Sum, routine []RoutineTotal) (Verdict, map[Cause]string) {
-	a, ids := &audit{Rules: r}, make(map[Cause]string)
+// limitedDifferences returns the sum of an invoice's differences from its quotes, apart from those that a tolerance approves.
+func (r Rules) limitedDifferences(s *Summed) int64 {
+	return addRoutine(filter(s.Routine, func(t RoutineTotal) bool { return !t.Cause.Unquoted() && !r.hasToleranceFor(t.Cause) }), 0).Cents
+}
+
+// judgeDifferences withholds an invoice's differences from its quotes if they exceed the room that its limit has for them, or form
+// a pattern. It adds the id of the finding for each cause that it questions to ids.
+func (a *audit) judgeDifferences(s *Summed, room int64, ids map[Cause]string) {
+	r, v, routine := a.Rules, s.Version, filter(s.Routine, func(t RoutineTotal) bool { return !t.Cause.Unquoted() })
 	parcels := map[Cause]int64{CauseSeveral: math.MaxInt64, allCorrections: 0, allPrices: 0}
 	question := func(name Cause, why Reason, totals []RoutineTotal) {
 		id := togetherID(v.InvoiceKey, name)
@@ -65,7 +68,7 @@ func (r Rules) JudgeTogether(v *Version, volume Sum, routine []RoutineTotal) (Ve
 		}
 	}
 	// Prices and corrections reach a limit together, but are separate findings, so that a dispute of one does not claim the other.
-	why, totals := r.unusual(v.InvoiceKey, volume, rest, parcels[CauseSeveral])
+	why, totals := r.unusual(v.InvoiceKey, s.Volume, rest, parcels[CauseSeveral], room)
 	corrections, prices := r.divide(v.InvoiceKey, totals)
 	switch {
 	case r.isStoredTogether(v.InvoiceKey, CauseSeveral):
@@ -81,21 +84,20 @@ func (r Rules) JudgeTogether(v *Version, volume Sum, routine []RoutineTotal) (Ve
 	default:
 		question(allCauses, why, totals)
 	}
-	a.applyAllocations()
-	return a.close(), ids
 }
 
 // unusual returns the routine differences to withhold, and the reason.
-func (r Rules) unusual(k InvoiceKey, volume Sum, routine []RoutineTotal, parcels int64) (Reason, []RoutineTotal) {
+func (r Rules) unusual(k InvoiceKey, volume Sum, routine []RoutineTotal, parcels, room int64) (Reason, []RoutineTotal) {
+	limit := min(volume.Cents*maxRoutinePercent/100, room)
 	limited := filter(routine, func(t RoutineTotal) bool { return !r.hasToleranceFor(t.Cause) })
 	all, money, id := addRoutine(routine, parcels), addRoutine(limited, parcels), togetherID(k, allCauses)
 	switch isRounding := all.Cents <= all.Count; {
 	case all.Count >= minParcels && 2*all.Count > volume.Count && !isRounding:
 		return OnManyParcels, routine
 	case r.decided(id) && r.Stored[id] > money.Cents: // The decision included the causes that have a tolerance.
-		return whyAboveLimit(routine, all, volume), routine
-	case r.decided(id), r.decidedApart(k), money.Count >= minParcels && money.Cents > routineLimit(volume):
-		return whyAboveLimit(limited, money, volume), limited
+		return whyAboveLimit(routine, all, volume, limit), routine
+	case r.decided(id), r.decidedApart(k), money.Count >= minParcels && money.Cents > limit:
+		return whyAboveLimit(limited, money, volume, limit), limited
 	}
 	return "", nil
 }
@@ -130,12 +132,10 @@ func (r Rules) decidedApart(k InvoiceKey) bool {
 	return r.decided(togetherID(k, allCorrections)) || r.decided(togetherID(k, allPrices))
 }
 
-func routineLimit(volume Sum) int64 { return min(volume.Cents*maxRoutinePercent/100, maxRoutineCents) }
-
 // whyAboveLimit tells an ordinary week's corrections from a change of prices, which a weekly false alarm would hide. Both are withheld.
-func whyAboveLimit(totals []RoutineTotal, all RoutineTotal, volume Sum) Reason {
+func whyAboveLimit(totals []RoutineTotal, all RoutineTotal, volume Sum, limit int64) Reason {
 	prices := addRoutine(filter(totals, func(t RoutineTotal) bool { return !isCorrection(t) }), all.Count)
-	if isOrdinaryShare(all.Count, volume) && 4*prices.Cents <= all.Cents && prices.Cents <= routineLimit(volume) {
+	if isOrdinaryShare(all.Count, volume) && 4*prices.Cents <= all.Cents && prices.Cents <= limit {
 		return usualCorrections
 	}
 	return LargeShareOfInvoice
@@ -180,16 +180,17 @@ func addRoutine(totals []RoutineTotal, parcels int64) RoutineTotal {
 	return all
 }
 
-// questionTogether withholds routine differences. The posting has no amount of its own, because the lines are in their parcels'
-// balances.
-func (a *audit) questionTogether(v *Version, id string, why Reason, totals []RoutineTotal, parcels int64) {
+// questionTogether withholds routine amounts, and returns nil if they are 0. The posting has no amount of its own, because the
+// lines are in their parcels' balances.
+func (a *audit) questionTogether(v *Version, id string, why Reason, totals []RoutineTotal, parcels int64) *posting {
 	t := addRoutine(totals, parcels)
 	if t.Cents == 0 {
-		return
+		return nil
 	}
+	largest := slices.MaxFunc(totals, func(x, y RoutineTotal) int { return cmp.Compare(x.Cents, y.Cents) })
 	c := &Charge{Line: invoice.Line{
 		Source: v.source, Carrier: v.Carrier, Account: v.Account, InvoiceNo: v.InvoiceNo, InvoiceDate: v.Date,
-		Kind: invoice.Freight, Amount: carrier.Money{Cents: t.Cents, Currency: v.Currency},
+		Kind: largest.Cause.costKind(), Amount: carrier.Money{Cents: t.Cents, Currency: v.Currency},
 	}}
 	if name, ok := t.Cause.Surcharge(); ok {
 		c.Text = name
@@ -199,15 +200,17 @@ func (a *audit) questionTogether(v *Version, id string, why Reason, totals []Rou
 	}
 	f := aboutLine(SmallDifferences, Warning, why, *c).nothingExpected()
 	f.ID, f.Cause, f.Parcels = id, t.Cause, t.Count
-	if len(totals) > 1 {
+	if len(totals) > 1 || t.Cause.Unquoted() {
 		f.Parts = new(Parts)
 		for _, part := range totals {
 			*f.Parts = append(*f.Parts, Part{Cause: string(part.Cause), Cents: part.Cents - part.Credited})
 		}
 	}
 	open := t.Cents - t.Credited
-	a.postings = append(a.postings, &posting{
+	p := &posting{
 		lines: []*Charge{c}, finding: f, disputes: new(posting),
 		questioned: t.Cents, questionedTax: Prorate(t.Tax, t.Cents, open), open: open, openTax: t.Tax,
-	})
+	}
+	a.postings = append(a.postings, p)
+	return p
 }

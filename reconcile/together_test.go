@@ -1,6 +1,7 @@
 package reconcile_test
 
 import (
+	"maps"
 	"testing"
 
 	"github.com/stretchr/testify/require"
@@ -12,12 +13,15 @@ func TestASurchargeThatIsCalledACorrectionIsNoPrice(t *testing.T) {
 	t.Parallel()
 	const handling reconcile.Cause = "surcharge:Shipping Charge Correction Additional Handling"
 	judge := func(r reconcile.Rules) map[reconcile.Cause]string {
-		_, ids := r.JudgeTogether(&reconcile.Version{Invoice: new(reconcile.Invoice), Parts: []*reconcile.Copy{{}}}, reconcile.Sum{Count: 30, Cents: 300_00}, []reconcile.RoutineTotal{
-			{Cause: reconcile.CauseRate, Sum: reconcile.Sum{Count: 30, Cents: 12_00}},
-			{Cause: reconcile.CauseWeight, Sum: reconcile.Sum{Count: 5, Cents: 7_50}},
-			{Cause: handling, Sum: reconcile.Sum{Count: 1, Cents: 4_00}},
-		})
-		return ids
+		summed := &reconcile.Summed{
+			Version: &reconcile.Version{Invoice: new(reconcile.Invoice), Parts: []*reconcile.Copy{{}}}, Volume: reconcile.Sum{Count: 30, Cents: 300_00},
+			Routine: []reconcile.RoutineTotal{
+				{Cause: reconcile.CauseRate, Sum: reconcile.Sum{Count: 30, Cents: 12_00}},
+				{Cause: reconcile.CauseWeight, Sum: reconcile.Sum{Count: 5, Cents: 7_50}},
+				{Cause: handling, Sum: reconcile.Sum{Count: 1, Cents: 4_00}},
+			},
+		}
+		return maps.Collect(r.JudgeTogether([]*reconcile.Summed{summed}))[summed].FindingIDs
 	}
 	r := tolerating(nil)
 	ids := judge(r)

@@ -77,13 +77,26 @@ func (r Rules) precedesSince(day invoice.Date) bool {
 	return day < r.Since && r.Since-day <= maxHistoryDays
 }
 
-// postBeforeSince approves the lines of a parcel from before [Rules.Since].
+// postBeforeSince posts the lines of a parcel from before [Rules.Since], like those of a label without a price or a known order.
 func (a *audit) postBeforeSince(charges []*Charge, f Finding) {
+	total, isCustoms := sum(charges), classOf(charges[0].Line) == classCustoms
+	limit := a.Limits.unpriced(total.Currency)
+	if isCustoms {
+		limit = a.Limits.customs(total.Currency)
+	}
+	if total.Cents > limit {
+		f.Why = AboveLimit
+		a.question(nil, charges, NoLabel, f)
+		return
+	}
 	f.Severity, f.Why, f.Cause = Info, BeforeSince, CauseBeforeSince
-	if sum(charges).Cents < 0 {
+	switch {
+	case total.Cents < 0:
 		a.credit(nil, charges, NoLabel, f).anyDate = charges[0].number() != ""
-	} else {
-		a.post(nil, charges, NoLabel, f)
+	case isCustoms:
+		a.leaveCustomsToInvoice(a.post(nil, charges, NoLabel, f))
+	default:
+		a.post(nil, charges, NoLabel, f).leaveToInvoice()
 	}
 }
 

@@ -3,14 +3,16 @@ package reconcile
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"waybill/carrier/invoice"
 )
 
-// postVoid posts the entries of a void label. Nothing is expected, so every credit counts against
+// postVoid posts the lines of a void label. Nothing is expected, so every credit counts against
 // every charge, whatever their order.
-func (a *audit) postVoid(l *Label, entries []*entry) func() LabelState {
+func (a *audit) postVoid(l *Label, all []*Charge) func() LabelState {
 	charges := filter(a.postings, func(p *posting) bool { return p.isRepeat && p.label == l })
+	live, entries := a.postAsLive(l, all), a.checkedEntries(l, all)
 	for _, e := range entries {
 		for _, lines := range append([][]*Charge{
 			slices.Concat(e.price(), e.lines[classCorrection], e.lines[classChargeback]), e.lines[classCustoms],
@@ -19,7 +21,7 @@ func (a *audit) postVoid(l *Label, entries []*entry) func() LabelState {
 			switch {
 			case len(lines) == 0:
 			case sum(lines).Cents > 0:
-				charges = append(charges, a.question(l, lines, VoidCharged, a.aboutVoidCharge(l, lines)))
+				charges = append(charges, a.postVoidCharge(l, lines, live)...)
 			default:
 				a.credit(l, lines, VoidCharged, Finding{}).anyDate = true
 			}
@@ -31,6 +33,72 @@ func (a *audit) postVoid(l *Label, entries []*entry) func() LabelState {
 		}
 		return VoidedClean
 	}
+}
+
+// postAsLive returns the postings that a label's lines would have without its void.
+func (a *audit) postAsLive(l *Label, lines []*Charge) []*posting {
+	live, b := *l, &audit{Rules: a.Rules, matching: a.matching, repeated: a.repeated, tax: a.tax, levied: a.levied, onGoods: a.onGoods}
+	live.VoidedAt, live.NothingToRefund = time.Time{}, false
+	b.postLabel(&live, lines, false)
+	b.judgeParcels()
+	b.postDisputes()
+	return b.postings
+}
+
+// postVoidCharge questions a charge for a void label. A refund that is merely awaited must not release what the live label's rules
+// would withhold, so that amount keeps its own finding.
+func (a *audit) postVoidCharge(l *Label, lines []*Charge, live []*posting) (posted []*posting) {
+	p := a.post(l, lines, VoidCharged, a.aboutVoidCharge(l, lines))
+	live = filter(live, func(o *posting) bool {
+		return p.finding.Kind == VoidCreditMissing && !o.isCredit && len(o.lines) > 0 && slices.Contains(lines, o.lines[0])
+	})
+	withheld, rest := filter(live, func(o *posting) bool { return o.questioned > 0 }), p.amount
+	for _, o := range withheld {
+		rest -= o.questioned
+	}
+	if rest = max(rest, 0); a.Stored[p.finding.ID] > rest { // A person has decided about the whole charge.
+		withheld, rest = nil, p.amount
+	}
+	p.question(rest)
+	left := p.amount - rest
+	for _, o := range withheld {
+		o.describeParts()
+		part := &posting{lines: o.lines, label: l, finding: o.finding, disputes: p, cause: o.cause, merged: o.itemise(), excess: o.excess}
+		if part.finding.Kind == CurrencyMismatch {
+			part.finding.Expected.Cents = 0 // A void label's price is not accrued.
+		}
+		part.questioned = min(o.questioned, left)
+		part.questionedTax = Prorate(o.questionedTax, part.questioned, o.questioned)
+		part.open, part.openTax, left = part.questioned, part.questionedTax, left-part.questioned
+		p.excess -= part.excess
+		posted = append(posted, part)
+	}
+	if p.finding.Billed.Cents, p.finding.Difference.Cents = rest, rest; rest == 0 {
+		p.finding = Finding{}
+	}
+	if p.finding.Severity == Info {
+		p.ifLive = filter(live, func(o *posting) bool { return o.routine > 0 })
+	}
+	// The parts come first, so that a partial credit reduces what is withheld.
+	a.postings = slices.Insert(a.postings, len(a.postings)-1, posted...)
+	return append(posted, p)
+}
+
+// routineOfVoid returns the routine differences in a void label's charge that no credit has returned. They count towards their
+// invoice's limit while the refund is awaited. Afterwards the whole charge is withheld.
+func (p *posting) routineOfVoid() (all []Difference) {
+	credited := p.questioned - p.open
+	for _, o := range p.ifLive {
+		for _, d := range o.differences(o.itemise(), 0) {
+			returned := min(credited, d.Routine)
+			credited, d.Tax = credited-returned, Prorate(d.Tax, d.Routine-returned, d.Routine)
+			if d.Routine -= returned; d.Routine > 0 {
+				d.Line, d.Cents = p.lines[0], d.Routine
+				all = append(all, d)
+			}
+		}
+	}
+	return all
 }
 
 // aboutVoidCharge explains a charge for a void label. One that was made before the void is approved

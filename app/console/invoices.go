@@ -9,6 +9,7 @@ import (
 	"slices"
 
 	"waybill/order/records"
+	"waybill/reconcile"
 	"waybill/reconcile/store"
 )
 
@@ -117,10 +118,11 @@ func (c *Console) renderInvoice(r *request, refusal error) error {
 	if err := cmp.Or(linesErr, err, creditsErr, waitingErr, disputedErr); err != nil {
 		return err
 	}
+	aboveQuotes, withoutQuote := reconcile.ApprovedUnquoted(d.Content.Causes)
 	return c.render(r, "invoice", "Invoice "+d.InvoiceNo, data{
 		"I": d.Invoice, "Content": d.Content, "Page": store.Page[store.MarkedLine]{Items: marked, Next: lines.Next},
 		"Payments": d.Payments, "Holds": d.Holds, "Warnings": d.Warnings, "Payment": c.paymentForm(r, d.Invoice, refusal),
-		"R": waiting, "Disputed": disputed, "Causes": causeBars(d.Content.Causes), "AboveQuotes": d.AboveQuotesCents(),
+		"R": waiting, "Disputed": disputed, "Causes": causeBars(d.Content.Causes), "AboveQuotes": aboveQuotes, "WithoutQuote": withoutQuote,
 		"Difference": d.DifferenceCents(), "Quoted": d.QuotedCents(), "Applied": applied, "Unapplied": unapplied,
 	})
 }

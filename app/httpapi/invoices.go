@@ -147,6 +147,7 @@ type invoiceDetailBody struct {
 	QuotedCents   *int64            `json:"quoted_cents,omitzero"`
 	Causes        []causeBody       `json:"causes"`
 	AboveQuotes   int64             `json:"approved_above_quotes_cents"`
+	WithoutQuote  int64             `json:"approved_without_quote_cents"`
 }
 
 // invoice is GET /v1/invoices/{invoice_id}.
@@ -155,13 +156,14 @@ func (a *api) invoice(w http.ResponseWriter, r *request) error {
 	if err != nil {
 		return financeError(err)
 	}
+	aboveQuotes, withoutQuote := reconcile.ApprovedUnquoted(d.Content.Causes)
 	return writeJSON(w, http.StatusOK, invoiceDetailBody{
 		Invoice:       newInvoiceBody(d.Invoice, d.Warnings),
 		Buckets:       bodies(d.Content.Buckets, func(b store.BucketTotal) bucketBody { return bucketBody{b.Bucket, b.Count, b.Cents} }),
 		RepeatedLines: d.Content.Repeated.Count, RepeatedCents: d.Content.Repeated.Cents,
 		Files: bodies(d.Content.Files, newInvoiceFileBody), Payments: bodies(d.Payments, newPaymentBody),
 		Holds: bodies(d.Holds.Findings, newFindingBody), HoldCount: len(d.Holds.Findings) + d.Holds.More,
-		QuotedCents: d.QuotedCents(), Causes: bodies(d.Content.Causes, newCauseBody), AboveQuotes: d.AboveQuotesCents(),
+		QuotedCents: d.QuotedCents(), Causes: bodies(d.Content.Causes, newCauseBody), AboveQuotes: aboveQuotes, WithoutQuote: withoutQuote,
 	})
 }
 

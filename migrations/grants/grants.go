@@ -84,7 +84,7 @@ var (
 		`INSERT, UPDATE ON archive_state, archive_files`,
 		`INSERT ON archived_orders, archived_accounts, archived_charges, archived_manifest_labels`,
 		`DELETE ON label_intents, labels, carrier_calls, label_tracking, intent_searches, intent_first_sent, manifest_labels, order_search`,
-		`SELECT, DELETE ON invoice_lines`,
+		`SELECT, DELETE ON invoice_lines, erased_tax_bases`,
 		`SELECT ON invoices, invoice_totals, findings, reconcile_checkpoints, reconcile_merges`,
 	}
 	Reconcile = slices.Concat(common, []string{

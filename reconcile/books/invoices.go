@@ -125,9 +125,6 @@ func (d InvoiceDetail) DifferenceCents() (cents int64) {
 	return cents
 }
 
-// AboveQuotesCents returns how much is approved above the quotes without review.
-func (d InvoiceDetail) AboveQuotesCents() int64 { return caveat.AboveQuotes(d.Content.Causes) }
-
 // QuotedCents returns the quoted prices of the invoice's labels. It is nil if no causes explain the lines that match no
 // price, as between an upgrade and the next run.
 func (d InvoiceDetail) QuotedCents() *int64 {

@@ -9,7 +9,6 @@ import (
 
 	"waybill/carrier/invoice"
 	"waybill/reconcile"
-	"waybill/reconcile/books/caveat"
 	"waybill/reconcile/internal/record"
 )
 
@@ -145,8 +144,9 @@ func (e *evaluation) payable(v *reconcile.Version) reconcile.Payable {
 	p := reconcile.Payable{
 		InvoiceKey: v.InvoiceKey, Date: v.Date, Total: v.Total(), Prepaid: e.Rules.prepaid(v),
 		Credited: e.tally.sums[resultKey{Bill: e.bills[v.InvoiceKey].id, Outcome: credited}].Cents,
-		Refunds:  e.bills[v.InvoiceKey].refunds, AboveQuotes: caveat.AboveQuotes(e.bills[v.InvoiceKey].causes),
+		Refunds:  e.bills[v.InvoiceKey].refunds,
 	}
+	p.AboveQuotes, p.WithoutQuote = reconcile.ApprovedUnquoted(e.bills[v.InvoiceKey].causes)
 	if !p.Prepaid {
 		days := *cmp.Or(e.Rules.PaymentDays, new(defaultPaymentDays))
 		p.Due = cmp.Or(v.Parts[0].Due, v.Date+invoice.Date(days)) //nolint:gosec // G115: at most maxDays.

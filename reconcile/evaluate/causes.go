@@ -22,12 +22,24 @@ const (
 // With a review group appended, raised counts only the parcels that have its causes.
 const raised, late = "raised", "late"
 
+const (
+	// taxedAmount sums the amounts whose tax is above the lawful rate.
+	taxedAmount = "taxed amount"
+	// shortfall sums [reconcile.Verdict.Shortfalls].
+	shortfall = "shortfall"
+)
+
 // addDifferences counts one group's differences on the account's own invoices. A label is one parcel, however many pieces it has.
 func (e *evaluation) addDifferences(key string, v reconcile.Verdict) {
 	type parcel struct {
 		bill    int64
 		label   *reconcile.Label
 		outcome string
+	}
+	for _, d := range v.Shortfalls {
+		if d.Line.Carrier == e.Carrier {
+			e.tally.addResult(key, resultKey{Bill: e.billOf(d.Line).id, Outcome: shortfall}, d.Cents)
+		}
 	}
 	var counted []parcel
 	for _, d := range v.Differences {
@@ -44,7 +56,7 @@ func (e *evaluation) addDifferences(key string, v reconcile.Verdict) {
 			e.tally.addResult(key, resultKey{Bill: bill, Outcome: outcome}, 0)
 			return true
 		}
-		if e.tally.addDifference(key, bill, d); d.Routine == 0 {
+		if e.tally.addDifference(key, bill, d); d.Routine == 0 || d.Cause.Unquoted() {
 			continue
 		}
 		countOnce(raised + string(d.Cause.ReviewGroup()))
@@ -75,6 +87,9 @@ func (t *tally) addDifference(key string, bill int64, d reconcile.Difference) {
 	if t.listsParcels {
 		t.rows = append(t.rows, []any{key, bill, routine.Outcome, "", 1, d.Routine, cmp.Or(d.Line.TrackingNo, d.Line.MasterTrackingNo), d.Quoted, d.Credited})
 	}
+	if d.Cause == reconcile.CauseTaxRate {
+		t.addResult(key, resultKey{Bill: bill, Outcome: taxedAmount}, d.Quoted)
+	}
 	if d.Credited != 0 {
 		t.addResult(key, outcome(creditedPrefix), d.Credited)
 	}
@@ -95,23 +110,47 @@ func (e *evaluation) explainInvoices(ctx context.Context) error {
 	}
 	for _, v := range e.own {
 		b := e.bills[v.InvoiceKey]
-		b.causes = slices.DeleteFunc(append(causes[b.id],
-			reconcile.CauseTotal{Cause: reconcile.Cause(reconcile.TaxOrDuty), Sum: v.Buckets[reconcile.Taxes]},
-		), func(c reconcile.CauseTotal) bool { return c.Count == 0 })
-		slices.SortFunc(b.causes, func(x, y reconcile.CauseTotal) int {
-			return cmp.Or(cmp.Compare(max(y.Cents, -y.Cents), max(x.Cents, -x.Cents)), cmp.Compare(x.Cause, y.Cause))
-		})
+		b.causes = e.completeCauses(b, causes[b.id])
 	}
 	exempt, err := e.settledBeforeLimit(ctx)
 	if err != nil {
 		return err
 	}
+	var invoices []*reconcile.Summed
 	for _, v := range e.own {
-		if err := e.judgeTogether(ctx, e.bills[v.InvoiceKey], exempt[v.Canonical()]); err != nil {
+		invoices = append(invoices, e.summed(e.bills[v.InvoiceKey], exempt[v.Canonical()]))
+	}
+	for s, verdict := range e.rules.JudgeTogether(invoices) {
+		causes := e.bills[s.InvoiceKey].causes
+		for i, c := range causes {
+			causes[i].FindingID, causes[i].Grounded = verdict.FindingIDs[c.Cause], verdict.Grounded[c.Cause]
+		}
+		if err := e.keep(ctx, "", verdict.Verdict, nil); err != nil {
 			return err
 		}
 	}
 	return e.tally.flush(ctx, e.conn, 0)
+}
+
+// completeCauses adds the causes that follow from an invoice's totals to those of its parcels, and puts the largest first.
+func (e *evaluation) completeCauses(b *bill, causes []reconcile.CauseTotal) []reconcile.CauseTotal {
+	taxes := b.Buckets[reconcile.Taxes]
+	for _, c := range causes {
+		if c.Cause.InTaxes() {
+			taxes.Cents -= c.Cents
+		}
+	}
+	if taxes.Cents != 0 {
+		causes = append(causes, reconcile.CauseTotal{Cause: reconcile.Cause(reconcile.TaxOrDuty), Sum: taxes})
+	}
+	if cents := b.sums.SharedSurcharge - e.tally.sums[resultKey{Bill: b.id, Outcome: shortfall}].Cents; cents > 0 {
+		unowed := reconcile.Sum{Count: 1, Cents: cents}
+		causes = append(causes, reconcile.CauseTotal{Cause: reconcile.CauseSharedSurcharge, Sum: unowed, Routine: unowed})
+	}
+	slices.SortFunc(causes, func(x, y reconcile.CauseTotal) int {
+		return cmp.Or(cmp.Compare(max(y.Cents, -y.Cents), max(x.Cents, -x.Cents)), cmp.Compare(x.Cause, y.Cause))
+	})
+	return causes
 }
 
 // settledBeforeLimit returns the invoices that were paid or closed before the limit on routine differences existed.
@@ -121,7 +160,8 @@ func (e *evaluation) settledBeforeLimit(ctx context.Context) (map[reconcile.Invo
 		[]any{&key.Account, &key.InvoiceNo, &key.Currency}, func() { settled[key.Canonical()] = true })
 }
 
-func (e *evaluation) judgeTogether(ctx context.Context, b *bill, exempt bool) error {
+// summed returns what the rules need to know of an invoice's totals. The differences of an exempt invoice form no pattern.
+func (e *evaluation) summed(b *bill, exempt bool) *reconcile.Summed {
 	sum := func(outcome string) reconcile.Sum { return e.tally.sums[resultKey{Bill: b.id, Outcome: outcome}] }
 	routine := []reconcile.RoutineTotal{{Cause: reconcile.CauseSeveral}}
 	if !exempt {
@@ -134,18 +174,19 @@ func (e *evaluation) judgeTogether(ctx context.Context, b *bill, exempt bool) er
 		if c.Routine.Count > 0 {
 			routine = append(routine, reconcile.RoutineTotal{
 				Cause: c.Cause, Sum: c.Routine, Credited: sum(creditedPrefix + string(c.Cause)).Cents, Tax: sum(taxPrefix + string(c.Cause)).Cents,
+				Base: sum(taxedAmount).Cents,
 			})
 		}
 	}
-	volume := e.volume(b)
+	s := &reconcile.Summed{Version: b.Version, Priced: e.volume(b), Volume: e.volume(b), Routine: routine}
+	s.Priced.Count = max(s.Priced.Count-sum(causePrefix+string(reconcile.PriceUnknown)).Count, 0)
+	if s.Priced.Count == 0 {
+		s.Priced.Cents = 0
+	}
 	if 2*sum(late).Count > sum(raised).Count {
-		volume = e.recentVolume(b)
+		s.Volume = e.recentVolume(b)
 	}
-	verdict, ids := e.rules.JudgeTogether(b.Version, volume, routine)
-	for i, c := range b.causes {
-		b.causes[i].FindingID = ids[c.Cause]
-	}
-	return e.keep(ctx, "", verdict, nil)
+	return s
 }
 
 // volume returns the number of labels that an invoice bills, and their quotes. Freight that is not owed must not raise its limit.

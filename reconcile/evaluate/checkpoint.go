@@ -46,7 +46,7 @@ type checkpoint struct {
 
 const (
 	// checkpointVersion must be raised when the matching rules change.
-	checkpointVersion = 15
+	checkpointVersion = 17
 	// commitLag is far longer than a purchase or void takes to commit after its timestamp.
 	commitLag = time.Hour
 	// refreshLag is the age from which a refresh examines purchases itself. A nightly run normally comes first.

@@ -38,6 +38,7 @@ var decisionsQuery = `
 // loadDecisions tells the rules which findings must stay as they are, and which held amounts people have approved.
 func (e *evaluation) loadDecisions(ctx context.Context) error {
 	e.rules.Approvals, e.rules.Decided, e.rules.Stored = make(map[string]reconcile.Stake), make(map[string]bool), make(map[string]int64)
+	e.rules.Accepted = make(map[string]int64)
 	if e.inRanges() {
 		e.findings.source = examinedFirst
 		if err := e.analyze("scope_findings")(ctx); err != nil {
@@ -52,7 +53,9 @@ func (e *evaluation) loadDecisions(ctx context.Context) error {
 			e.rules.Stored[s.ID] = s.Covered.Amount()
 		}
 		if s.Decision == reconcile.Acknowledged && s.Hold() > 0 {
-			e.rules.Approvals[s.ID] = s.Covered
+			if e.rules.Approvals[s.ID] = s.Covered; s.WrittenOffOn == 0 {
+				e.rules.Accepted[s.ID] = s.Covered.Amount()
+			}
 		}
 		e.rules.Decided[s.ID] = s.Kind != reconcile.DisputedCharge && (s.Kind != reconcile.VoidCreditMissing || e.claimedEarly(s))
 	}

@@ -38,10 +38,13 @@ const restLinesQuery = `
 		FROM all_intents i WHERE s.reference <> '' AND i.reference = s.reference LIMIT 1
 	) AS i ON true`
 
-// restLabelsQuery selects the labels that are neither plain nor part of a sum.
+// restLabelsQuery selects the labels that are neither plain nor part of a sum. taxed marks those whose order the rules need.
 const restLabelsQuery = `
-	SELECT l.*, coalesce(sh.shipment, key) AS shipment
+	SELECT l.*, coalesce(sh.shipment, l.key) AS shipment, t.shipment IS NOT NULL AS taxed
 	FROM scope_labels l LEFT JOIN staged_numbers n USING (key) LEFT JOIN staged_shipments sh USING (key)
+	LEFT JOIN (
+		SELECT DISTINCT coalesce(shipment, key) AS shipment FROM staged_numbers LEFT JOIN staged_shipments USING (key) WHERE taxed
+	) AS t ON t.shipment = coalesce(sh.shipment, l.key)
 	WHERE l.carrier = ANY (@partners) AND coalesce(NOT n.plain, l.carrier = @carrier AND ` + mustBeBilled + `)
 		AND NOT EXISTS (SELECT FROM waiting_labels w WHERE w.label_id = l.label_id AND w.waits)`
 
@@ -115,6 +118,7 @@ const mustBeBilled = `(l.bought_at >= @begin AND l.bought_at < @end AND NOT l.te
 // labelsToBill reads the labels that were set aside and meet a condition, in group order, as they were on the as-of day.
 func (e *evaluation) labelsToBill(ctx context.Context, where string, args pgx.NamedArgs) iter.Seq2[reconcile.Label, error] {
 	var l reconcile.Label
+	var basis *reconcile.TaxBasis
 	selected := append(labelColumns(&l),
 		columns.Read(labelNumber, &l.TrackingNo), // It replaces the number that labelColumns has read.
 		columns.Read("l.shipment", &l.Shipment),
@@ -127,13 +131,18 @@ func (e *evaluation) labelsToBill(ctx context.Context, where string, args pgx.Na
 			SELECT string_agg(p.tracking_no, ' ' ORDER BY p.piece_no) FROM label_pieces p WHERE p.label_id = l.label_id AND p.piece_no > 1
 		) ELSE '' END`, &l.Pieces),
 		columns.Read("l.nothing_to_refund AND l.voided_at < @end", &l.NothingToRefund),
-		columns.Read("(l.void_scanned_at < @end) IS TRUE", &l.Scanned))
+		columns.Read("(l.void_scanned_at < @end) IS TRUE", &l.Scanned),
+		columns.Read("CASE WHEN l.taxed THEN tax_basis(l.intent_id) END", &basis))
 	return stream(ctx, e, "labels", `
 		SELECT `+selected.SQL()+`
 		FROM rest_labels l
 		WHERE `+where+`
 		ORDER BY shipment, l.bought_at, l.label_id`, args,
 		scanThen(selected, func() reconcile.Label {
+			if l.TaxBasis = (reconcile.TaxBasis{}); basis != nil {
+				l.TaxBasis, basis = *basis, nil
+				l.PriceHasTax = l.PriceHasTax && slices.Contains(e.partners.TaxQuoters, l.Carrier)
+			}
 			if !l.VoidedAt.Before(e.end) {
 				l.VoidedAt = time.Time{}
 			}

@@ -16,6 +16,7 @@ const numbersQuery = `
 		SELECT key, min(bill_no) AS bill_no, count(*) AS lines, sum(cents)::bigint AS cents,
 			min(coalesce(nullif(ship_date, 0), invoice_date)) AS first_day,
 			max(coalesce(nullif(ship_date, 0), invoice_date)) AS last_day,
+			bool_or(kind = ANY (@customs_kinds) OR bill_no = ANY (@gross_bills)) IS TRUE AS taxed,
 			min(bill_no) = max(bill_no)
 				AND bool_or(kind = 'freight')
 				AND bool_and(kind = ANY (@price_kinds) AND kind <> 'unknown' AND NOT correction AND (cents >= 0 OR kind = 'accessorial')
@@ -37,8 +38,9 @@ const numbersQuery = `
 		WHERE carrier = ANY (@partners)
 	)
 	SELECT key, min(n.bill_no) AS bill_no, min(n.lines) AS lines, min(n.cents) AS cents, min(l.shop) AS shop, bool_or(l.carrier = @carrier) AS own,
+		bool_or(n.taxed) AS taxed,
 		@shortcut AND count(*) = 1 AND bool_and(
-			n.plain AND s.together IS NULL AND l.ordinary AND l.currency = b.currency AND l.cost_cents = n.cents
+			n.plain AND NOT n.taxed AND s.together IS NULL AND l.ordinary AND l.currency = b.currency AND l.cost_cents = n.cents
 			AND (l.account = b.account OR reconcile_key(l.account) = reconcile_key(b.account))
 			-- One day less than the rules allow on each side, to cover any time zone.
 			AND l.day - n.first_day < @early AND n.last_day - l.day < @late
@@ -48,6 +50,14 @@ const numbersQuery = `
 	LEFT JOIN staged_bills b ON b.invoice_id = n.bill_no
 	LEFT JOIN bought l USING (key)
 	GROUP BY key`
+
+// grossBills returns the invoices whose tax as a whole may be part of their labels' prices. None of their numbers is plain.
+func (e *evaluation) grossBills() []int64 {
+	if len(e.partners.TaxQuoters) == 0 {
+		return nil
+	}
+	return e.taxedBills()
+}
 
 // matchPlain counts the plain numbers as matched.
 func (e *evaluation) matchPlain(ctx context.Context) error {

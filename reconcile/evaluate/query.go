@@ -35,6 +35,7 @@ func (e *evaluation) args() pgx.NamedArgs {
 		"earlier_grace_start": previous.GraceStart, "grace_start": e.next.GraceStart, "old_returns": int32(e.next.OldReturns),
 		"undecidable": e.findings.undecidable, "hold_all": reconcile.HoldAll, "accounts": e.accounts,
 		"partners": e.partners.Names, "billers": e.partners.Billers, "resellers": e.partners.Resellers,
+		"customs_kinds": reconcile.CustomsKinds(), "gross_bills": e.grossBills(),
 	}
 }
 

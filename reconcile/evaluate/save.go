@@ -72,7 +72,7 @@ const clearQuery = `
 // chargeKeys selects a finding's invoice, with one row for each value that identifies its charges. The row of the file
 // identifies an account fee, which has no tracking number.
 const chargeKeys = `finding_id, account, invoice_no, currency,
-	unnest(CASE kind WHEN 'small_differences' THEN ARRAY[kind] ELSE ARRAY[nullif(tracking_no, ''), source_file || ':' || source_row] END) AS charge`
+	unnest(CASE kind WHEN 'small_differences' THEN ARRAY[kind] WHEN 'unverified_charges' THEN ARRAY[cause] ELSE ARRAY[nullif(tracking_no, ''), source_file || ':' || source_row] END) AS charge`
 
 // successorsQuery stores the successors of the claims that have cleared without a credit. See package [moot]. It must run before
 // the new findings are stored, because it could not recognise them afterwards.

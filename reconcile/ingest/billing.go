@@ -33,6 +33,11 @@ var resellers = []string{"easypost", "shipengine", "easyship"}
 // Resells reports whether the entry buys through a reseller.
 func (e Entry) Resells() bool { return slices.ContainsFunc(resellers, e.isKind) }
 
+// QuotedTax reports whether the prices of the entry's labels include tax, if their orders are older than [carrier.Revision4].
+func (e Entry) QuotedTax() bool {
+	return slices.ContainsFunc([]string{"fedex", "easyship", "shipengine"}, e.isKind)
+}
+
 // isKind goes by the entry's name if its kind is not known.
 func (e Entry) isKind(kind string) bool {
 	return e.Kind == kind || e.Kind == "" && slices.Contains(strings.FieldsFunc(e.Name, unicode.IsPunct), kind)

@@ -181,6 +181,9 @@ func (c CarrierSummary) amounts() (lines []string) {
 		amount := func(cents int64) string { return carrier.Money{Cents: cents, Currency: t.Currency}.Decimal() }
 		lines = append(lines, fmt.Sprintf("%s: %s to pay, %s withheld, %s accrued, %s approved above the quotes without review",
 			t.Currency, amount(t.ToPay), amount(t.Withheld), amount(t.Accrued), amount(t.AboveQuotes)))
+		if t.WithoutQuote != 0 {
+			lines = append(lines, fmt.Sprintf("%s: %s approved as plausible without a quote, such as duty on declared goods", t.Currency, amount(t.WithoutQuote)))
+		}
 	}
 	for _, w := range c.Warnings {
 		lines = append(lines, "Warning: "+w.Problem+" "+w.Advice)

@@ -51,20 +51,23 @@ func (r *Report) payables(run Run) map[reconcile.InvoiceKey]*reconcile.Payable {
 }
 
 func summariseTotals(invoices []summaryInvoice, accrued map[string]int64) (totals []summaryTotal) {
-	type sums struct{ approved, held, paid, toPay, above int64 }
+	type sums struct{ approved, held, paid, toPay, above, without int64 }
 	byCurrency := make(map[string]sums)
 	for currency := range accrued {
 		byCurrency[currency] = sums{}
 	}
 	for _, i := range invoices {
 		s := byCurrency[i.Currency]
-		byCurrency[i.Currency] = sums{s.approved + i.Pay.Minor, s.held + i.Hold.Minor, s.paid + i.Paid.Minor, s.toPay + i.ToPay.Minor, s.above + i.AboveQuotes.Minor}
+		byCurrency[i.Currency] = sums{
+			s.approved + i.Pay.Minor, s.held + i.Hold.Minor, s.paid + i.Paid.Minor, s.toPay + i.ToPay.Minor,
+			s.above + i.AboveQuotes.Minor, s.without + i.WithoutQuote.Minor,
+		}
 	}
 	for _, c := range slices.Sorted(maps.Keys(byCurrency)) {
 		s := byCurrency[c]
 		totals = append(totals, summaryTotal{
 			Currency: c, Billed: money(s.approved+s.held, c), Approved: money(s.approved, c), Held: money(s.held, c),
-			Paid: money(s.paid, c), ToPay: money(s.toPay, c), Accrued: money(accrued[c], c), AboveQuotes: money(s.above, c),
+			Paid: money(s.paid, c), ToPay: money(s.toPay, c), Accrued: money(accrued[c], c), AboveQuotes: money(s.above, c), WithoutQuote: money(s.without, c),
 		})
 	}
 	return totals

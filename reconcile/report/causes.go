@@ -5,21 +5,32 @@ import (
 	"maps"
 	"slices"
 
+	"waybill/carrier/invoice"
 	"waybill/reconcile"
 )
 
 var causeTitles = map[reconcile.Cause]string{
-	reconcile.CauseRate:        "Higher base rate",
-	reconcile.CauseFuel:        "Fuel surcharge",
-	reconcile.CauseResidential: "Residential address",
-	reconcile.CauseArea:        "Remote or extended area",
-	reconcile.CauseWeight:      "Corrected weight or size",
-	reconcile.CauseAddress:     "Address correction",
-	reconcile.CauseReturn:      "Return to sender",
-	reconcile.CauseCorrection:  "Other corrections",
-	reconcile.CauseSeveral:     "Several causes",
-	reconcile.CauseCredit:      "Credits and refunds",
-	reconcile.CauseBeforeSince: "Shipped before the start date",
+	reconcile.CauseRate:            "Higher base rate",
+	reconcile.CauseFuel:            "Fuel surcharge",
+	reconcile.CauseResidential:     "Residential address",
+	reconcile.CauseArea:            "Remote or extended area",
+	reconcile.CauseWeight:          "Corrected weight or size",
+	reconcile.CauseAddress:         "Address correction",
+	reconcile.CauseReturn:          "Return to sender",
+	reconcile.CauseCorrection:      "Other corrections",
+	reconcile.CauseSeveral:         "Several causes",
+	reconcile.CauseCredit:          "Credits and refunds",
+	reconcile.CauseBeforeSince:     "Shipped before the start date",
+	reconcile.CauseLabelFee:        "Reseller's fee for each label",
+	reconcile.CauseParcelFee:       "Fee on a parcel",
+	reconcile.CauseDeclared:        "Customs charges on declared goods",
+	reconcile.CauseSharedSurcharge: "Surcharge on freight that is not owed",
+	reconcile.CauseTaxRate:         "Tax above the lawful rate",
+
+	reconcile.Cause(invoice.Duty):      "Duty without a known declaration",
+	reconcile.Cause(invoice.ImportTax): "Import tax without a known declaration",
+	reconcile.Cause(invoice.Brokerage): "Brokerage without a known declaration",
+	reconcile.Cause(invoice.Tax):       "Tax without a charge",
 }
 
 // CauseTitle returns the display name of a cause. It may contain text from an invoice file.
@@ -75,7 +86,8 @@ var groupAdvice = map[reconcile.ReviewGroup]string{ //nolint:gosec // G101: a cr
 	"never_billed":          "Check for a missing invoice, void the labels that were not used, and write off the rest.",
 	"voided_label_scanned":  "Find out why these voided labels were used. Acknowledge the parcels that were shipped, and dispute the charges for any others.",
 	"invoice_level_charge":  "These fees are above their limit, so check them against your contract.",
-	"tax_or_duty":           "These amounts are above their limit, so check them against the shipments' documents.",
+	"tax_or_duty":           "No declaration explains these amounts, or they are above their limit, so check them against the customs entries.",
+	"unverified_charges":    "Check these charges against your contract, your country's rate of tax or the customs entries, and dispute any that are wrong.",
 }
 
 // GroupAdvice says what to do about the findings of a review group.

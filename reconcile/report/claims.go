@@ -199,6 +199,12 @@ func evidence(f reconcile.Finding, voided string) string {
 		return fmt.Sprintf("Agreed at purchase: %s %s", f.Expected.Decimal(), f.Expected.Currency)
 	case f.Kind == reconcile.SmallDifferences:
 		return plural(f.Parcels, "shipment is", "shipments are") + " billed above the price agreed at purchase: see the attached list"
+	case f.Why == reconcile.AboveLawfulRate:
+		return "The tax on this invoice is above the lawful rate"
+	case f.Why == reconcile.NotDeclared:
+		return "This was a domestic shipment: please show the customs entry, or credit the charge"
+	case f.Kind == reconcile.Unverified:
+		return "Please show what the charges in the attached list are for, or credit them"
 	case f.Kind == reconcile.BilledRisked:
 		return "Your response to this purchase never reached us, so the label was never printed"
 	case f.Kind == reconcile.Chargeback:

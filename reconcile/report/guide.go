@@ -64,8 +64,15 @@ var reasonAdvice = map[reconcile.Reason]string{
 	reconcile.ReturnedToSender: "Check that the parcel came back. If it did, acknowledge the finding to approve the charge. Otherwise dispute it.",
 	reconcile.UnderAnotherNumber: "The second charge has a new tracking number, as a return to sender does. " +
 		"If the parcel came back, acknowledge the finding. Otherwise dispute it.",
-	"corrections_add_up":  "Check a sample of the parcels against your own weights and addresses, and acknowledge the finding if they are right.",
-	reconcile.BeforeSince: "No action needed. The parcel was shipped before Waybill's first day.",
+	"corrections_add_up": "Check a sample of the parcels against your own weights and addresses, and acknowledge the finding if they are right.",
+	reconcile.AboveLawfulRate: "The tax is above the highest rate in the shipper's country, so the part above that rate is withheld. " +
+		"If the rate is right, acknowledge the finding, and Waybill accepts that rate on the account's other invoices. Otherwise dispute it.",
+	reconcile.NotDeclared: "The parcel stayed in one country and has no customs declaration, so it should have no customs charges, " +
+		"and no tax above the lawful rate. Dispute the finding, unless the carrier shows a customs entry.",
+	reconcile.AboveDeclaredValue: "The customs charges exceed the declared value of the goods and the usual cost of clearance. " +
+		"Ask the carrier for the customs entry. Acknowledge the finding if the entry is right. Otherwise dispute it.",
+	reconcile.BesideThePrice: "The fee is not part of the label's price. If it is withheld, check it against your contract, and then acknowledge or dispute it.",
+	reconcile.BeforeSince:    "No action needed. The parcel was shipped before Waybill's first day.",
 	reconcile.CreditAboveCharges: "The carrier credited more than it billed for this label. If the credit is also for other parcels, " +
 		"allocate the rest to their findings. Otherwise check for a missing invoice.",
 	"billed_although_the_void_had_nothing_to_refund": "This carrier bills a label only after a scan, so the parcel was probably shipped despite its void. " +
@@ -108,6 +115,12 @@ var guides = map[reconcile.Kind]guide{
 		title:  "Small differences on many parcels",
 		action: "Check your contract for a new rate or surcharge. If you did not agree to it, dispute the finding and send its list of parcels with the claim.",
 		claim:  "Many shipments charged more than the agreed price",
+	},
+	reconcile.Unverified: {
+		title: "Charges that Waybill cannot verify",
+		action: "These charges have no quote, and take the invoice above its limit. Check them against your contract or the customs entries, and then " +
+			"acknowledge or dispute the finding. Freight that you acknowledge becomes part of the account's usual price.",
+		claim: "Charges that our records do not explain",
 	},
 	reconcile.UnderBilled: {
 		title:  "Underbilled",

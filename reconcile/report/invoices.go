@@ -18,7 +18,7 @@ func invoiceHeader() []string {
 		names = append(names, b.String())
 	}
 	return append(names, "sum_of_buckets", "difference", "lines", "foots", "pay", "hold", "transfers",
-		"paid", "credit_applied", "to_pay", "due_date", "prepaid", "approved_above_quotes", "warnings")
+		"paid", "credit_applied", "to_pay", "due_date", "prepaid", "approved_above_quotes", "warnings", "approved_without_quote")
 }
 
 // invoiceCells is an invoice as a row.
@@ -44,7 +44,7 @@ func invoiceCells(i *reconcile.Invoice, s summaryInvoice) []cell {
 	return append(cells, money(total(&i.Buckets).Cents), money(i.Difference()), wholeCell(i.Lines.Count), textCell(foots),
 		money(s.Pay.Minor), money(s.Hold.Minor), money(s.Transfers.Minor),
 		money(s.Paid.Minor), money(s.CreditApplied.Minor), money(s.ToPay.Minor), dateCell(s.due), textCell(prepaid),
-		money(s.AboveQuotes.Minor), textCell(strings.Join(s.Warnings, " ")))
+		money(s.AboveQuotes.Minor), textCell(strings.Join(s.Warnings, " ")), money(s.WithoutQuote.Minor))
 }
 
 func (f *files) writeInvoices(invoices []*reconcile.Invoice, s *summary) error {

@@ -170,11 +170,12 @@ type Payment struct {
 
 // PaymentTotal has the amounts of one currency, in minor units.
 type PaymentTotal struct {
-	Currency    string `json:"currency"`
-	ToPay       int64  `json:"to_pay_cents"`
-	Withheld    int64  `json:"hold_cents"`
-	Accrued     int64  `json:"accrued_cents"`
-	AboveQuotes int64  `json:"approved_above_quotes_cents"`
+	Currency     string `json:"currency"`
+	ToPay        int64  `json:"to_pay_cents"`
+	Withheld     int64  `json:"hold_cents"`
+	Accrued      int64  `json:"accrued_cents"`
+	AboveQuotes  int64  `json:"approved_above_quotes_cents"`
+	WithoutQuote int64  `json:"approved_without_quote_cents"`
 }
 
 // Payment returns the amounts to pay and their warnings, after Publish.
@@ -182,7 +183,8 @@ func (r *Report) Payment() Payment {
 	s := Payment{Warnings: r.published.Warnings}
 	for _, t := range r.published.Totals {
 		s.Totals = append(s.Totals, PaymentTotal{
-			Currency: t.Currency, ToPay: t.ToPay.Minor, Withheld: t.Held.Minor, Accrued: t.Accrued.Minor, AboveQuotes: t.AboveQuotes.Minor,
+			Currency: t.Currency, ToPay: t.ToPay.Minor, Withheld: t.Held.Minor, Accrued: t.Accrued.Minor,
+			AboveQuotes: t.AboveQuotes.Minor, WithoutQuote: t.WithoutQuote.Minor,
 		})
 	}
 	return s

@@ -75,7 +75,8 @@ func summariseInvoice(i *reconcile.Invoice, p *reconcile.Payable, caveats caveat
 
 		Paid: money(p.Paid, i.Currency), CreditApplied: money(p.CreditApplied, i.Currency), ToPay: money(p.Owed(), i.Currency),
 		DueDate: p.Due.String(), due: p.Due, Prepaid: p.Prepaid,
-		AboveQuotes: money(p.AboveQuotes, i.Currency), Warnings: caveats.For(p.InvoiceKey, p.Prepaid).Codes(),
+		AboveQuotes: money(p.AboveQuotes, i.Currency), WithoutQuote: money(p.WithoutQuote, i.Currency),
+		Warnings: caveats.For(p.InvoiceKey, p.Prepaid).Codes(),
 	}
 	if !i.Unstated {
 		out.Stated = new(money(i.StatedCents, i.Currency))

@@ -104,6 +104,7 @@ type summaryInvoice struct {
 	DueDate       string       `json:"due_date,omitzero"`
 	Prepaid       bool         `json:"prepaid"`
 	AboveQuotes   summaryMoney `json:"approved_above_quotes"`
+	WithoutQuote  summaryMoney `json:"approved_without_quote"`
 	Warnings      []string     `json:"warnings"`
 
 	due invoice.Date
@@ -111,14 +112,15 @@ type summaryInvoice struct {
 
 // summaryTotal is the listed invoices of one currency, and the accrual. Billed is net of credits.
 type summaryTotal struct {
-	Currency    string       `json:"currency"`
-	Billed      summaryMoney `json:"billed"`
-	Approved    summaryMoney `json:"approved"`
-	Held        summaryMoney `json:"held"`
-	Paid        summaryMoney `json:"paid"`
-	ToPay       summaryMoney `json:"to_pay"`
-	Accrued     summaryMoney `json:"accrued"`
-	AboveQuotes summaryMoney `json:"approved_above_quotes"`
+	Currency     string       `json:"currency"`
+	Billed       summaryMoney `json:"billed"`
+	Approved     summaryMoney `json:"approved"`
+	Held         summaryMoney `json:"held"`
+	Paid         summaryMoney `json:"paid"`
+	ToPay        summaryMoney `json:"to_pay"`
+	Accrued      summaryMoney `json:"accrued"`
+	AboveQuotes  summaryMoney `json:"approved_above_quotes"`
+	WithoutQuote summaryMoney `json:"approved_without_quote"`
 }
 
 // summaryOmission is the held or disputed findings that the dispute files leave out for one reason.

@@ -137,6 +137,7 @@ func printTotals(w io.Writer, totals []summaryTotal) {
 			fmt.Fprintf(w, "  %-18s %14s\n", []string{"billed", "held", "approved", "paid", "to pay", "accrued"}[i], amount.Decimal)
 		}
 		fmt.Fprintf(w, "  %-18s %14s  approved without review\n", "above the quotes", t.AboveQuotes.Decimal)
+		fmt.Fprintf(w, "  %-18s %14s  approved as plausible\n", "without a quote", t.WithoutQuote.Decimal)
 		fmt.Fprintln(w)
 	}
 }

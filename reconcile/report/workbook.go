@@ -192,6 +192,7 @@ func (w *workbook) writeSummary(s *summary) error {
 	}
 	for _, t := range s.Totals {
 		sheet.row(textCell("Approved above the quotes"), moneyCell(t.AboveQuotes.of(t.Currency)), textCell(t.Currency))
+		sheet.row(textCell("Approved without a quote"), moneyCell(t.WithoutQuote.of(t.Currency)), textCell(t.Currency))
 	}
 	sheet.row(textCell("Labels since"), textCell(p.Since))
 	sheet.row(textCell("Time zone"), textCell(p.Timezone))

@@ -16,6 +16,8 @@ import (
 type Partners struct {
 	// Names has their ids, in order. Resellers has those that buy through a reseller.
 	Names, Resellers []string
+	// TaxQuoters has those whose prices could include tax: see [reconcile.TaxBasis].
+	TaxQuoters []string
 	// Billers has those whose invoices count, which leaves out the partners that the nightly configuration skips.
 	Billers []string
 }
@@ -46,6 +48,9 @@ func (s *Store) Partners(ctx context.Context, name string) (p Partners, err erro
 	for _, e := range entries {
 		if e.Resells() && slices.Contains(p.Names, e.Name) {
 			p.Resellers = append(p.Resellers, e.Name)
+		}
+		if e.QuotedTax() && slices.Contains(p.Names, e.Name) {
+			p.TaxQuoters = append(p.TaxQuoters, e.Name)
 		}
 	}
 	return p, nil

@@ -9,7 +9,7 @@ import (
 	"waybill/reconcile/internal/record"
 )
 
-// Parcel is one parcel of a [reconcile.SmallDifferences] finding. Amounts are in minor units, before tax.
+// Parcel is one parcel of a finding of [reconcile.Kind.OfManyParcels]. Amounts are in minor units, before tax.
 type Parcel struct {
 	TrackingNo string
 	Cause      reconcile.Cause

@@ -1,12 +1,14 @@
 package books
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strconv"
 	"strings"
 	"time"
 
+	"waybill/carrier"
 	"waybill/test/testdb"
 )
 
@@ -33,13 +35,37 @@ func (w *waybill) insertLabel(b *balance) {
 	}
 }
 
-// purchase is a label in US dollars.
+// purchase is a label, by default in US dollars and without a stored order.
 type purchase struct {
 	entry, account, tracking string
 	cost                     int64
 	bought                   day
 	voided                   bool     // three hours after the purchase
 	pieces                   []string // the tracking numbers after the first
+	currency                 string
+	order                    order
+}
+
+// order is what a stored request says about tax and customs. It is unknown without a sender.
+type order struct {
+	from, to string
+	declared int64 // in US cents, or 0 without a declaration
+	isReturn bool
+	revision int // 0 for the current one
+}
+
+func (o order) request() map[string]any {
+	if o.from == "" {
+		return map[string]any{}
+	}
+	request := map[string]any{
+		"ship_from": map[string]any{"country": o.from}, "ship_to": map[string]any{"country": cmp.Or(o.to, o.from)},
+		"return": o.isReturn, "revision": cmp.Or(o.revision, carrier.CurrentRevision),
+	}
+	if o.declared > 0 {
+		request["customs"] = carrier.Customs{Currency: "USD", Items: []carrier.CustomsItem{{Quantity: 2, UnitValueCents: o.declared / 2}}}
+	}
+	return request
 }
 
 // insertPurchases stores many labels and their intents at once.
@@ -49,23 +75,23 @@ func (w *waybill) insertPurchases(purchases []purchase) {
 	for i, p := range purchases {
 		rows[i] = map[string]any{
 			"entry": p.entry, "account": p.account, "tracking": p.tracking, "cost": p.cost, "bought": p.bought.at(12, time.UTC), "voided": p.voided,
-			"numbers": append([]string{p.tracking}, p.pieces...),
+			"numbers": append([]string{p.tracking}, p.pieces...), "currency": cmp.Or(p.currency, "USD"), "request": p.order.request(),
 		}
 	}
 	testdb.Exec(w.t, w.pool, `
 		WITH purchases AS (
 			SELECT *, md5(tracking)::uuid AS id, 'SO' || tracking AS name
-			FROM jsonb_to_recordset($1) AS p (entry text, account text, tracking text, cost bigint, bought timestamptz, voided boolean)
+			FROM jsonb_to_recordset($1) AS p (entry text, account text, tracking text, cost bigint, bought timestamptz, voided boolean, currency text, request json)
 		), i AS (
 			INSERT INTO label_intents (
 				intent_id, label_id, caller_id, idem_key, request_hash, request_id, order_text, parcel_no,
 				label_version, carrier, reference, request, state, created_at, finished_at
 			)
-			SELECT id, id, 'shop', name, sha256(''), 'r', name, 1, 1, entry, name, '{}', 'purchased', bought, bought FROM purchases
+			SELECT id, id, 'shop', name, sha256(''), 'r', name, 1, 1, entry, name, request, 'purchased', bought, bought FROM purchases
 			RETURNING *
 		)
 		`+testdb.InsertLabels(`i JOIN purchases AS p ON p.id = i.intent_id`, testdb.Columns{
-		"account": "p.account", "tracking_no": "p.tracking", "cost_cents": "p.cost",
+		"account": "p.account", "tracking_no": "p.tracking", "cost_cents": "p.cost", "currency": "p.currency",
 	}), rows)
 	testdb.Exec(w.t, w.pool, `
 		UPDATE labels SET void_state = 'voided', voided_at = bought_at + interval '3 hours'

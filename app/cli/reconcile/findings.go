@@ -23,7 +23,7 @@ type findingsCommand struct {
 	Show     showCommand      `cmd:"" help:"Show a finding and its history."`
 	Groups   groupsCommand    `cmd:"" help:"Count and sum findings by group and cause, and print the digest for findings decide."`
 	Decide   decideAllCommand `cmd:"" help:"Apply one decision to exactly the findings that findings groups showed. It is safe to repeat."`
-	Parcels  parcelsCommand   `cmd:"" help:"Print the parcels of a small_differences finding as CSV."`
+	Parcels  parcelsCommand   `cmd:"" help:"Print the parcels of a small_differences or unverified_charges finding as CSV."`
 	Ack      decideCommand    `cmd:"" help:"Acknowledge findings, which approves their amounts for payment."`
 	Dispute  decideCommand    `cmd:"" help:"Mark findings as claimed from the carrier. An informational finding from a report withholds its charge."`
 	Credit   decideCommand    `cmd:"" help:"Settle findings with the account's unallocated credits. If it has had none, record a credit without an invoice line."`

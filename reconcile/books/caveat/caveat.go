@@ -137,13 +137,3 @@ func (i item) warning(count int, cents int64) Warning {
 		Advice:  "Allocate each credit to the findings that it refunds, or keep it as a rebate. Then check the amount again.",
 	}
 }
-
-// AboveQuotes returns how much of an invoice is approved above its quotes without review, before tax and credits.
-func AboveQuotes(causes []reconcile.CauseTotal) (cents int64) {
-	for _, c := range causes {
-		if c.FindingID == "" {
-			cents += c.Routine.Cents
-		}
-	}
-	return cents
-}

@@ -179,11 +179,11 @@ func replaceOrders(ctx context.Context, tx pgx.Tx, f archive.File, ids []uuid.UU
 			INSERT INTO archived_orders (
 				file_id, row_no, intent_id, created_at, caller_id, idem_key, order_id, order_text, shop, parcel_no, label_version, pieces, reference,
 				end_reason, lost_no, label_id, carrier, account, tracking_no, carrier_label_id, cost_cents, currency, bought_at, voided_at,
-				void_scanned_at, discarded, test_mode, billed_on_use, label_pieces, other_payer, nothing_to_refund
+				void_scanned_at, discarded, test_mode, billed_on_use, label_pieces, other_payer, nothing_to_refund, tax_basis
 			)
 			SELECT $2, t.n - 1, i.intent_id, i.created_at, i.caller_id, i.idem_key, i.order_id, i.order_text, i.shop, i.parcel_no, i.label_version, i.pieces, i.reference,
 				i.end_reason, lost_no, l.label_id, l.carrier, l.account, l.tracking_no, l.carrier_label_id, l.cost_cents, l.currency, l.bought_at, l.voided_at,
-				l.void_scanned_at, l.discarded, l.test_mode, l.billed_on_use, l.pieces, l.other_payer, l.nothing_to_refund
+				l.void_scanned_at, l.discarded, l.test_mode, l.billed_on_use, l.pieces, l.other_payer, l.nothing_to_refund, tax_basis(i.intent_id)
 			FROM unnest($1::uuid[]) WITH ORDINALITY AS t (intent_id, n)
 			CROSS JOIN LATERAL (SELECT * FROM label_intents AS i WHERE i.intent_id = t.intent_id LIMIT 1) AS i
 			CROSS JOIN LATERAL (SELECT 0 UNION ALL SELECT lost_no FROM labels WHERE intent_id = i.intent_id AND lost_no > 0) AS numbers (lost_no)
@@ -207,6 +207,7 @@ func replaceOrders(ctx context.Context, tx pgx.Tx, f archive.File, ids []uuid.UU
 	batch.Queue(`DELETE FROM label_tracking WHERE label_id = ANY ($1)`, labelIDs)
 	batch.Queue(`DELETE FROM carrier_calls WHERE call_id = ANY ($1)`, calls)
 	batch.Queue(`DELETE FROM intent_searches WHERE intent_id = ANY ($1)`, ids)
+	batch.Queue(`DELETE FROM erased_tax_bases WHERE intent_id = ANY ($1)`, ids)
 	batch.Queue(`DELETE FROM intent_first_sent WHERE intent_id = ANY ($1)`, ids)
 	batch.Queue(`SELECT pg_advisory_xact_lock_shared('order_search'::regclass::oid::integer, 0)`) // The indexer must not add the rows again.
 	batch.Queue(`
