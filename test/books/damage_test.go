@@ -231,7 +231,9 @@ func (s *specimen) shipWithoutLabels() {
 	}
 	if charges := s.priced(s.quote()...); !s.feed && s.oneIn(2) {
 		s.bill(0, s.newNumber(), firstDay-2, charges...)
-		s.invoices[0].unquoted += sumCharges(charges)
+		if cents := sumCharges(charges); cents <= unpricedLimit {
+			s.invoices[0].unquoted += cents
+		}
 	}
 	if !s.feed && s.oneIn(3) {
 		s.bill(0, s.newNumber(), firstDay-day(201+s.rng.IntN(400)), s.priced(s.quote()...)...)

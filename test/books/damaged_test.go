@@ -199,7 +199,8 @@ func (s *specimen) checkApproved(t *testing.T, i *specimenInvoice, reported row,
 		routine = 0
 	}
 	require.LessOrEqual(t, approved, routine, about)
-	require.Equal(t, decimal(routine), reported["approved_above_quotes"], about)
+	require.Equal(t, routine+i.unquoted, reported.cents("approved_above_quotes")+reported.cents("approved_without_quote"), about)
+	require.GreaterOrEqual(t, reported.cents("approved_above_quotes"), routine, about)
 	if s.taxRate == 0 {
 		require.Equal(t, routine, approved, about)
 	}

@@ -4,10 +4,11 @@ import "slices"
 
 // The default rules, in cents and days.
 const (
-	feeLimit   = 250_00
-	dutyLimit  = 1000_00
-	graceDays  = 14
-	refundDays = 35
+	feeLimit      = 250_00
+	unpricedLimit = 250_00
+	dutyLimit     = 1000_00
+	graceDays     = 14
+	refundDays    = 35
 )
 
 func isDuty(kind string) bool { return kind == "duty" || kind == "brokerage" }
