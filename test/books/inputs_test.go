@@ -12,6 +12,15 @@ import (
 	"waybill/test/testdb"
 )
 
+// order is an export if the parcel has duty. Its value makes any duty within the limit plausible.
+func (b *balance) order() order {
+	o := order{from: map[string]string{"USD": "US", "EUR": "FR"}[b.account.currency]}
+	if slices.ContainsFunc(b.lines, func(l *line) bool { return isDuty(l.kind) }) {
+		o.to, o.declared = "CH", dutyLimit
+	}
+	return o
+}
+
 // insertLabel stores a label and its intent as a purchase leaves them.
 func (w *waybill) insertLabel(b *balance) {
 	w.t.Helper()
@@ -21,13 +30,13 @@ func (w *waybill) insertLabel(b *balance) {
 			INSERT INTO label_intents (
 				intent_id, label_id, caller_id, idem_key, request_hash, request_id, order_text, shop, parcel_no,
 				label_version, carrier, reference, request, state, created_at, finished_at
-			) VALUES ($1, $2, 'shop', $3, sha256(''), 'r', $3, $4, 1, 1, $5, $3, '{}', 'purchased', $6, $6)
+			) VALUES ($1, $2, 'shop', $3, sha256(''), 'r', $3, $4, 1, 1, $5, $3, $11, 'purchased', $6, $6)
 			RETURNING *
 		)
 		`+testdb.InsertLabels(`i`, testdb.Columns{"account": "$7", "tracking_no": "$8", "cost_cents": "$9", "currency": "$10"}),
 		fmt.Sprintf("0195b000-0000-7000-8000-%012d", l.n), fmt.Sprintf("0195a000-0000-7000-8000-%012d", l.n),
 		fmt.Sprint("SO", l.n), l.shop, b.account.carrier, l.bought.at(l.hour, w.zone),
-		b.account.number, b.tracking, l.cost, b.account.currency)
+		b.account.number, b.tracking, l.cost, b.account.currency, b.order().request())
 	for piece := range l.pieces {
 		testdb.Exec(w.t, w.pool, `
 			WITH label AS (UPDATE labels SET pieces = $2 WHERE tracking_no = $1 RETURNING label_id)

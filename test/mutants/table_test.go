@@ -760,6 +760,18 @@ var table = []mutant{
 		"./reconcile/evaluate", "TestAnInterruptedNightChangesNothing",
 		"a close or a claim would mix two nights",
 	},
+	{
+		"amounts without a quote escape their invoice's limit", "reconcile/ground.go",
+		one(`p.routine = max(p.amount, 0)`, `p.routine = 0`),
+		"./test/books", "TestHostileInvoices",
+		"a clean night would approve any sum of small charges",
+	},
+	{
+		"a void releases an overcharge", "reconcile/void.go",
+		one(`return p.finding.Kind == VoidCreditMissing && `, `return false && `),
+		"./test/books", "TestHostileInvoices",
+		"the invoice is due before the refund is",
+	},
 	// Callers.
 	{
 		"the client takes an answer that it cannot read for a refusal", "client/errors.go",
