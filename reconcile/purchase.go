@@ -6,7 +6,7 @@ import (
 	"waybill/carrier/invoice"
 )
 
-// JudgeParcel returns the finding for a parcel's second live label, of any version. The carrier is right to bill both.
+// JudgeParcel returns the finding for a parcel's second live label in one direction, of any version. The carrier is right to bill both.
 func (r Rules) JudgeParcel(second Label) Finding {
 	f := aboutLabel(DoublePurchase, Error, TwoLiveLabels, second)
 	f.Billed = second.Cost

@@ -6,15 +6,22 @@ import (
 	"waybill/reconcile"
 )
 
-// checkSecondLabels reports the live labels of a parcel after its first. A new version should have voided
-// the one before. Numeric and text orders are indexed separately.
+// sameDirection is true if the labels "l" and "o" are both returns, or both outbound. Releases up to 0.5.0 erased an order
+// without keeping its direction, but a label that its own account pays for on use can only be a return.
+// IS TRUE keeps the comparison out of a join's hash key, for which Postgres would call is_return for every label.
+const sameDirection = `(
+	(is_return(l.intent_id) OR l.billed_on_use AND NOT l.other_payer) = (is_return(o.intent_id) OR o.billed_on_use AND NOT o.other_payer)
+) IS TRUE`
+
+// checkSecondLabels reports the live labels of a parcel after its first in each direction. A new version replaces the one before
+// in its own direction, and should have voided it. Numeric and text orders are indexed separately.
 func (e *evaluation) checkSecondLabels() step {
 	const secondLabel = `
 		SELECT * FROM scope_labels l
 		WHERE l.carrier = @carrier AND l.bought_at < @end AND l.voided_at IS NULL AND l.discarded IS NULL AND NOT l.test_mode AND EXISTS (
 			SELECT FROM all_labels o
 			WHERE o.voided_at IS NULL AND o.discarded IS NULL AND NOT o.test_mode AND o.parcel_no = l.parcel_no
-				AND (o.bought_at, o.label_id) < (l.bought_at, l.label_id) AND `
+				AND (o.bought_at, o.label_id) < (l.bought_at, l.label_id) AND ` + sameDirection + ` AND `
 	var l reconcile.Label
 	selected := labelColumns(&l)
 	return e.check("second_labels", `SELECT `+selected.SQL()+` FROM (`+
