@@ -3,7 +3,6 @@ package simulator
 import (
 	"encoding/json/v2"
 	"net/http"
-	"strings"
 
 	"waybill/simulator/internal/ledger"
 	"waybill/simulator/internal/wire"
@@ -15,7 +14,7 @@ func (s *Server) registerAdmin() {
 	s.mux.HandleFunc("PUT /_sim/faults", s.putFaults)
 	s.mux.HandleFunc("DELETE /_sim/faults", s.clearFaults)
 	s.mux.HandleFunc("GET /_sim/ledger", s.showLedger)
-	s.mux.HandleFunc("GET /_sim/invoice", s.printInvoice)
+	s.mux.HandleFunc("GET /_sim/invoice", s.serveInvoices)
 	s.mux.HandleFunc("GET /_sim/manifests", s.showManifests)
 	s.mux.HandleFunc("POST /_sim/scans", s.addScans)
 }
@@ -70,23 +69,4 @@ func (s *Server) addScans(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	w.WriteHeader(http.StatusNoContent)
-}
-
-func (s *Server) printInvoice(w http.ResponseWriter, r *http.Request) {
-	query := r.URL.Query()
-	if format := query.Get("format"); format != "" && format != "neutral" {
-		wire.Error(w, http.StatusBadRequest, "unknown_format", "The format must be neutral.")
-		return
-	}
-	var planted []string
-	if list := query.Get("plant"); list != "" {
-		planted = strings.Split(list, ",")
-	}
-	invoice, err := s.Invoice(planted...)
-	if err != nil {
-		wire.Error(w, http.StatusUnprocessableEntity, "not_plantable", err.Error())
-		return
-	}
-	w.Header().Set("Content-Type", "text/csv; charset=utf-8")
-	_, _ = w.Write(invoice)
 }

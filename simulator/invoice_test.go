@@ -1,11 +1,16 @@
 package simulator_test
 
 import (
+	"archive/zip"
+	"bytes"
 	"flag"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/google/go-cmp/cmp"
 	"github.com/stretchr/testify/require"
@@ -64,7 +69,7 @@ func TestInvoiceRefuses(t *testing.T) {
 		query  string
 		status int
 	}{
-		"UnknownFormat":   {"format=ups", 400},
+		"UnknownFormat":   {"format=dhl", 400},
 		"UnknownPlant":    {"plant=typo", 422},
 		"NothingToPlant":  {"plant=after_void,after_void", 422},
 		"MorePlantsThan4": {"plant=double,double,double,double,double", 422},
@@ -88,15 +93,49 @@ func TestInvoiceOfAnEmptyLedger(t *testing.T) {
 	require.ErrorContains(t, err, "ledger is empty")
 }
 
-func TestInvoiceOmitsOtherDialects(t *testing.T) {
+// mixedLedger has a charge of the reference protocol, a voided one at USPS, and one at EasyPost's sandbox.
+const mixedLedger = `{"seq":1,"kind":"charge","label_id":"a","tracking_no":"NATIVE","amount_cents":100}
+{"seq":2,"kind":"charge","label_id":"b","tracking_no":"POSTAL","amount_cents":200,"dialect":"usps","payer":"1000405525"}
+{"seq":3,"kind":"void","label_id":"b","tracking_no":"POSTAL","amount_cents":200}
+{"seq":4,"kind":"charge","label_id":"c","tracking_no":"SAMPLE","amount_cents":300,"dialect":"easypost","sandbox":true}
+`
+
+func TestEachDialectHasItsOwnInvoiceFile(t *testing.T) {
 	t.Parallel()
-	path := testfile.Temp(t, "ledger.jsonl", `{"seq":1,"kind":"charge","label_id":"a","tracking_no":"OURS","amount_cents":100}
-{"seq":2,"kind":"charge","label_id":"b","tracking_no":"THEIRS","amount_cents":100,"dialect":"fedex"}
-{"seq":3,"kind":"void","label_id":"b","tracking_no":"THEIRS","amount_cents":100}
-`)
+	path := testfile.Temp(t, "ledger.jsonl", mixedLedger)
 	s := simtest.New(t, func(c *simulator.Config) { c.LedgerPath = path })
-	invoice, err := s.Invoice()
+	_, all := s.CallRaw(t, "GET", "/_sim/invoice", "")
+	archive, err := zip.NewReader(bytes.NewReader(all), int64(len(all)))
 	require.NoError(t, err)
-	require.Contains(t, string(invoice), "OURS")
-	require.NotContains(t, string(invoice), "THEIRS")
+	require.Len(t, archive.File, 2)
+	for format, numbers := range map[string][]string{"neutral": {"NATIVE"}, "usps": {"POSTAL", "POSTAL"}} {
+		member, err := fs.ReadFile(archive, format+".csv")
+		require.NoError(t, err)
+		require.Equal(t, numbers, regexp.MustCompile(`NATIVE|POSTAL|SAMPLE`).FindAllString(string(member), -1))
+		_, alone := s.CallRaw(t, "GET", "/_sim/invoice?format="+format, "")
+		require.Equal(t, string(member), string(alone))
+	}
+	for _, plant := range []string{"tax", "not_footing"} {
+		status, _ := s.Call(t, "GET", "/_sim/invoice?format=usps&plant="+plant, "")
+		require.Equal(t, 422, status)
+	}
+}
+
+func TestADownloadEndsTheBillingPeriod(t *testing.T) {
+	t.Parallel()
+	s := invoiceServer(t)
+	first, err := s.Invoice()
+	require.NoError(t, err)
+	s.Buy(t, "REF6")
+	_, err = s.Invoice("typo") // A refused download ends no period.
+	require.Error(t, err)
+	s.Restart(t)
+	s.Advance(24 * time.Hour)
+	s.Buy(t, "REF7")
+
+	second, err := s.Invoice()
+	require.NoError(t, err)
+	added, repeats := strings.CutPrefix(string(second), string(first))
+	require.True(t, repeats, "%s", second)
+	require.Regexp(t, `^SIM-1-000008,2026-12-01,.*,REF6,.*,12.90\nSIM-1-000008,2026-12-01,.*,REF7,.*,12.90\n$`, added)
 }

@@ -32,6 +32,7 @@ import (
 // Server is the simulator. It is an [http.Handler], safe for concurrent use.
 type Server struct {
 	carrier  *core.Carrier
+	biller   *invoice.Biller
 	mux      *http.ServeMux
 	requests *requestlog.Log // nil unless Config.RequestLogPath is set
 }
@@ -42,7 +43,7 @@ func Open(cfg Config) (*Server, error) {
 	if err != nil {
 		return nil, err
 	}
-	s := &Server{carrier: c, mux: http.NewServeMux()}
+	s := &Server{carrier: c, biller: invoice.NewBiller(c), mux: http.NewServeMux()}
 	if c.RequestLogPath != "" {
 		if s.requests, err = requestlog.Open(c.RequestLogPath, c.Now, c.Logger); err != nil {
 			return nil, errors.Join(err, c.Close())
@@ -92,15 +93,6 @@ func (s *Server) Track(trackingNo string, kind string) error {
 
 // SetFaults replaces the faults, as PUT /_sim/faults does. An empty mode keeps the current one.
 func (s *Server) SetFaults(f Faults) error { return s.carrier.Injector.Set(f) }
-
-// Invoice prints the reference protocol's charges and voids as a neutral CSV. The same ledger and plants
-// give the same bytes. Each plant is one of double, orphan, wrong_amount, unbilled, after_void,
-// adjustment, tax, invoice_level and not_footing, and may be repeated.
-func (s *Server) Invoice(planted ...string) ([]byte, error) {
-	c := s.carrier
-	account := invoice.Account{Carrier: c.Carrier, Number: c.Account, Currency: c.Currency}
-	return invoice.Print(account, c.Billable(c.Ledger.Statement("")), planted...)
-}
 
 // Drain ends all current and future hangs and delays, so that calls in flight finish. It may be called
 // more than once.

@@ -14,6 +14,7 @@ import (
 	"waybill/simulator/internal/ledger"
 	"waybill/simulator/internal/requestlog"
 	"waybill/simulator/internal/tariff"
+	"waybill/simulator/internal/wire"
 )
 
 // Purchase is a validated order for one label.
@@ -25,11 +26,13 @@ type Purchase struct {
 	Digest   string         // identifies the request that Key is bound to
 	RemoteID string         // the shipment id, at a two-step carrier
 	Once     bool           // RemoteID can be bought only once
+	Payer    string         // the paying account, if Request does not name it
 
 	// AdjustCents is added to the tariff's price, for duties or a contract's discount.
 	AdjustCents int64
 
-	fault fault.Fault
+	fault   fault.Fault
+	sandbox bool
 }
 
 // Digest returns the fingerprint of a request.
@@ -48,7 +51,7 @@ func (c *Carrier) Sell(w http.ResponseWriter, r *http.Request, p Purchase) {
 		p.fail(w, r, Undeliverable)
 		return
 	}
-	p.fault = c.Injector.Draw()
+	p.fault, p.sandbox = c.Injector.Draw(), wire.InSandbox(r)
 	if p.fault == "" && shipsTo(p.Order, unratableStreet) {
 		p.fault = fault.UnexplainedOutage
 	}
@@ -121,6 +124,8 @@ func (c *Carrier) record(p Purchase) (ledger.Record, error) {
 		Dialect:  p.Dialect.Name,
 		Request:  p.Request,
 		Failed:   p.fault == fault.PaidButFailed && p.Dialect.CanFailAfterPayment,
+		Sandbox:  p.sandbox,
+		Payer:    p.Payer,
 	}
 	r, err := c.Ledger.Append(r, p.Dialect.assignIDs)
 	if err != nil {

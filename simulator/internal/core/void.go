@@ -91,11 +91,8 @@ func (c *Carrier) scanned(label ledger.Entry) bool {
 	})
 }
 
-// Billable removes the entries that an invoice does not show: voids that had nothing to refund, and their charges unless
-// the label has been scanned.
-func (c *Carrier) Billable(entries []ledger.Entry) []ledger.Entry {
-	return slices.DeleteFunc(entries, func(e ledger.Entry) bool {
-		charge, _ := c.Ledger.ByLabel(e.LabelID)
-		return e.NothingToRefund || charge.BilledOnScan && !c.scanned(e)
-	})
+// Billable reports whether an entry belongs on an invoice by now. A sandbox's sales never do, and neither does a void that had
+// nothing to refund. The charge of such a void does once the label has been scanned.
+func (c *Carrier) Billable(e ledger.Entry, charge ledger.Record) bool {
+	return !charge.Sandbox && !e.NothingToRefund && (!charge.BilledOnScan || c.scanned(e))
 }

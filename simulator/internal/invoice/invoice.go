@@ -1,111 +1,121 @@
-// Package invoice prints ledger entries as a neutral CSV invoice, with optional planted discrepancies.
+// Package invoice bills the ledger's entries, with optional planted discrepancies. Each dialect supplies its carrier's [Layout].
 package invoice
 
 import (
 	"bytes"
 	"encoding/csv"
-	"errors"
-	"fmt"
-	"strconv"
+	"slices"
 	"time"
 
 	"waybill/simulator/internal/ledger"
-	"waybill/simulator/internal/wire"
 )
 
-// Account identifies the account that an invoice bills.
-type Account struct{ Carrier, Number, Currency string }
+// Invoice bills one account. Wallets and prepaid accounts print only its lines.
+type Invoice struct {
+	Account, Currency string
+	// Serial counts the dialect's entries on this and all earlier invoices, so no two of them share it.
+	Serial int
+	// Date is the time of the last entry.
+	Date  time.Time
+	Lines []Line
 
-// lineItem is one line of an invoice. Credits are negative.
-type lineItem struct {
-	kind        string
-	trackingNo  string
-	reference   string
-	shipDate    time.Time
-	description string
-	amountCents int64
+	// misstatedCents is added to the total that the invoice states.
+	misstatedCents int64
 }
 
-// The kinds of lines in the neutral format.
+// Total returns the total that the invoice states.
+func (i Invoice) Total() int64 {
+	total := i.misstatedCents
+	for _, l := range i.Lines {
+		total += l.Cents
+	}
+	return total
+}
+
+// Line is one line of an invoice. Credits are negative.
+type Line struct {
+	// ID is unique in the ledger, and the same in every download.
+	ID                                 int64
+	Kind                               Kind
+	TrackingNo, Reference, Description string
+	At                                 time.Time
+	Cents                              int64
+
+	// Charge is the purchase that the line bills or credits, and Piece counts its parcels from 0. A planted line may have none.
+	Charge ledger.Record
+	Piece  int
+}
+
+// Kind is the type of a line, as the neutral format names it.
+type Kind string
+
+// The kinds of lines. Only plants add the last three.
 const (
-	freight      = "freight"
-	adjustment   = "adjustment"
-	voidCredit   = "void_credit"
-	tax          = "tax"
-	invoiceLevel = "invoice_level"
+	Freight      Kind = "freight"
+	VoidCredit   Kind = "void_credit"
+	Adjustment   Kind = "adjustment"
+	Tax          Kind = "tax"
+	InvoiceLevel Kind = "invoice_level"
 )
 
-// Print returns the invoice for the entries. The same arguments give the same bytes.
-func Print(account Account, entries []ledger.Entry, planted ...string) ([]byte, error) {
-	if len(entries) == 0 && len(planted) > 0 {
-		return nil, errors.New("the ledger is empty: there is no invoice to plant anything on")
+// idsPerEntry leaves room for the 99 pieces of a shipment, and for planted lines.
+const idsPerEntry = 1000
+
+// add appends the lines of a charge or its void. As at UPS and FedEx, each piece of a shipment has a line with its share of the price.
+func (i *Invoice) add(e ledger.Entry, charge ledger.Record) {
+	line, total := Line{Kind: Freight, Reference: e.Reference, At: e.At, Description: "Shipping charge", Charge: charge}, e.AmountCents
+	if e.Kind == ledger.Void {
+		line.Kind, line.Description, total = VoidCredit, "Credit for void label", -total
 	}
-	d := draft{lines: bill(entries), taken: map[string]bool{}}
-	if len(entries) > 0 {
-		d.closed = entries[len(entries)-1].At
-	}
-	for _, name := range planted {
-		plant, ok := plants[name]
-		if !ok {
-			return nil, fmt.Errorf("plant %q is not known", name)
+	numbers := e.TrackingNos()
+	for piece, no := range numbers {
+		line.ID, line.Piece, line.TrackingNo, line.Cents = e.Seq*idsPerEntry+int64(piece), piece, no, total/int64(len(numbers))
+		if piece == 0 {
+			line.Cents += total % int64(len(numbers))
 		}
-		if err := plant(&d); err != nil {
-			return nil, fmt.Errorf("planting %s: %w", name, err)
-		}
+		i.Lines = append(i.Lines, line)
 	}
-	return writeNeutral(account, d, len(entries)), nil
+	i.Date = e.At
 }
 
-// bill returns a line for every charge and a credit for every void. As at UPS and FedEx, each piece of a
-// shipment has a line with its share of the price.
-func bill(entries []ledger.Entry) []lineItem {
-	lines := make([]lineItem, 0, len(entries))
-	for _, e := range entries {
-		line := lineItem{
-			kind:        freight,
-			trackingNo:  e.TrackingNo,
-			reference:   e.Reference,
-			shipDate:    e.At,
-			description: "Shipping charge",
-			amountCents: e.AmountCents,
-		}
-		if e.Kind == ledger.Void {
-			line.kind, line.description, line.amountCents = voidCredit, "Credit for void label", -e.AmountCents
-		}
-		numbers, total := e.TrackingNos(), line.amountCents
-		for i, no := range numbers {
-			line.trackingNo, line.amountCents = no, total/int64(len(numbers))
-			if i == 0 {
-				line.amountCents += total % int64(len(numbers))
-			}
-			lines = append(lines, line)
-		}
-	}
-	return lines
+// Layout describes how one dialect's sales are billed.
+type Layout struct {
+	// Format names the layout in requests and file names. Dialect is the name that is stored with its charges.
+	Format, Dialect string
+
+	// Payer returns the account that pays for a charge, or false if the order bills another party. If it is nil or returns
+	// no account, the simulator's own account pays.
+	Payer func(ledger.Record) (account string, own bool)
+
+	// Header is the first row of a file, if it has one. Row prints the line at an index.
+	Header []string
+	Row    func(i Invoice, index int, total int64) []string
+
+	// Feed is true for a list of transactions, which has no total and no tax.
+	Feed bool
 }
 
-var neutralColumns = []string{
-	"invoice_no", "invoice_date", "carrier", "account", "currency", "line_no", "kind", "tracking_no",
-	"reference", "ship_date", "description", "amount", "invoice_total",
+// Named returns a row that has each value under the first heading with its name.
+func Named(header []string, values map[string]string) []string {
+	row := make([]string, len(header))
+	for name, value := range values {
+		row[slices.Index(header, name)] = value
+	}
+	return row
 }
 
-func writeNeutral(account Account, d draft, count int) []byte {
-	// The invoice closes with the last entry, so the ledger alone decides its number and date.
-	number, date := fmt.Sprintf("%s-%06d", account.Number, count), wire.Date(d.closed)
-	total := d.misstated
-	for _, l := range d.lines {
-		total += l.amountCents
-	}
+func (l Layout) file(invoices []Invoice) File {
 	var out bytes.Buffer
 	w := csv.NewWriter(&out)
-	_ = w.Write(neutralColumns) // Writing to a buffer cannot fail.
-	for i, l := range d.lines {
-		_ = w.Write([]string{
-			number, date, account.Carrier, account.Number, account.Currency, strconv.Itoa(i + 1), l.kind,
-			l.trackingNo, l.reference, wire.Date(l.shipDate), l.description,
-			wire.Decimal(l.amountCents), wire.Decimal(total),
-		})
+	if l.Header != nil {
+		_ = w.Write(l.Header) // Writing to a buffer cannot fail.
+	}
+	for _, i := range invoices {
+		total := i.Total()
+		for index := range i.Lines {
+			_ = w.Write(l.Row(i, index, total))
+		}
 	}
 	w.Flush()
-	return out.Bytes()
+	return File{Name: l.Format + ".csv", Content: out.Bytes()}
 }

@@ -1,111 +1,140 @@
 package invoice
 
 import (
+	"errors"
 	"fmt"
 	"slices"
-	"time"
 )
 
 // draft is an invoice being modified by plants. No two plants affect the same label.
 type draft struct {
-	lines []lineItem
+	*Invoice
+	feed  bool
 	taken map[string]bool // tracking numbers
-
-	// closed is when the last entry was made.
-	closed time.Time
-
-	// misstated is added to the total that the invoice states.
-	misstated int64
+	// lastID is the id of the latest planted line.
+	lastID int64
 }
+
+// plant adds the named discrepancies to an invoice that has lines.
+func (l Layout) plant(i *Invoice, names []string) error {
+	const pieces = 99
+	lastEntry := i.Lines[len(i.Lines)-1].ID / idsPerEntry
+	d := draft{Invoice: i, feed: l.Feed, taken: map[string]bool{}, lastID: lastEntry*idsPerEntry + pieces}
+	for _, name := range names {
+		plant, ok := plants[name]
+		if !ok {
+			return fmt.Errorf("plant %q is not known", name)
+		}
+		if err := plant(&d); err != nil {
+			return fmt.Errorf("planting %s in the format %s: %w", name, l.Format, err)
+		}
+	}
+	return nil
+}
+
+// append adds a line as a transaction of its own.
+func (d *draft) append(l Line) {
+	d.lastID++
+	l.ID = d.lastID
+	d.Lines = append(d.Lines, l)
+}
+
+var errFeed = errors.New("a list of transactions has neither tax nor a total")
 
 // plants are the discrepancies that reconciliation must report, and the valid lines that it must accept.
 var plants = map[string]func(*draft) error{
 	// The same label billed twice, on a line of its own.
 	"double": func(d *draft) error {
-		i, err := d.take(freight)
+		i, err := d.take(Freight)
 		if err == nil {
-			d.lines = append(d.lines, d.lines[i])
+			d.append(d.Lines[i])
 		}
 		return err
 	},
 	// A label that is not in the ledger.
 	"orphan": func(d *draft) error {
 		n := len(d.taken) + 1
-		line := lineItem{
-			kind:        freight,
-			trackingNo:  fmt.Sprintf("SIM999999%03dORPHAN", n),
-			reference:   fmt.Sprintf("ORPHAN%03d", n),
-			shipDate:    d.closed,
-			description: "Shipping charge",
-			amountCents: 1234,
+		line := Line{
+			Kind:        Freight,
+			TrackingNo:  fmt.Sprintf("SIM999999%03dORPHAN", n),
+			Reference:   fmt.Sprintf("ORPHAN%03d", n),
+			At:          d.Date,
+			Description: "Shipping charge",
+			Cents:       1234,
 		}
-		d.taken[line.trackingNo] = true
-		d.lines = append(d.lines, line)
+		d.taken[line.TrackingNo] = true
+		d.append(line)
 		return nil
 	},
 	// A label billed 1.00 too high.
 	"wrong_amount": func(d *draft) error {
-		i, err := d.take(freight)
+		i, err := d.take(Freight)
 		if err == nil {
-			d.lines[i].amountCents += 100
+			d.Lines[i].Cents += 100
 		}
 		return err
 	},
 	// A label that was charged and is not on the invoice.
 	"unbilled": func(d *draft) error {
-		i, err := d.take(freight)
+		i, err := d.take(Freight)
 		if err == nil {
-			d.lines = slices.Delete(d.lines, i, i+1)
+			d.Lines = slices.Delete(d.Lines, i, i+1)
 		}
 		return err
 	},
 	// A void label billed without its credit.
 	"after_void": func(d *draft) error {
-		i, err := d.take(voidCredit)
+		i, err := d.take(VoidCredit)
 		if err == nil {
-			d.lines = slices.Delete(d.lines, i, i+1)
+			d.Lines = slices.Delete(d.Lines, i, i+1)
 		}
 		return err
 	},
 	// A weight correction, which is valid and not a duplicate.
 	"adjustment": func(d *draft) error {
-		i, err := d.take(freight)
+		i, err := d.take(Freight)
 		if err == nil {
-			line := d.lines[i]
-			line.kind, line.description, line.amountCents = adjustment, "Weight correction", 75
-			d.lines = append(d.lines, line)
+			line := d.Lines[i]
+			line.Kind, line.Description, line.Cents = Adjustment, "Weight correction", 75
+			d.append(line)
 		}
 		return err
 	},
 	"tax": func(d *draft) error {
-		d.lines = append(d.lines, lineItem{kind: tax, description: "Tax", amountCents: 321})
+		if d.feed {
+			return errFeed
+		}
+		d.append(Line{Kind: Tax, Description: "Tax", Cents: 321})
 		return nil
 	},
 	"invoice_level": func(d *draft) error {
-		d.lines = append(d.lines, lineItem{kind: invoiceLevel, description: "Weekly service fee", amountCents: 1500})
+		d.append(Line{Kind: InvoiceLevel, Description: "Weekly service fee", Cents: 1500})
 		return nil
 	},
 	// A total that is not the sum of the lines.
 	"not_footing": func(d *draft) error {
-		d.misstated += 100
+		if d.feed {
+			return errFeed
+		}
+		d.misstatedCents += 100
 		return nil
 	},
 }
 
 // take reserves the first line of a kind whose label no other plant has used. It skips the freight of
 // voided labels, so that each discrepancy is independent.
-func (d *draft) take(kind string) (int, error) {
+func (d *draft) take(kind Kind) (int, error) {
 	voided := map[string]bool{}
-	for _, l := range d.lines {
-		if l.kind == voidCredit {
-			voided[l.trackingNo] = true
+	for _, l := range d.Lines {
+		if l.Kind == VoidCredit {
+			voided[l.TrackingNo] = true
 		}
 	}
-	for i, l := range d.lines {
-		if l.kind != kind || d.taken[l.trackingNo] || (kind == freight && voided[l.trackingNo]) {
+	for i, l := range d.Lines {
+		if l.Kind != kind || d.taken[l.TrackingNo] || (kind == Freight && voided[l.TrackingNo]) {
 			continue
 		}
-		d.taken[l.trackingNo] = true
+		d.taken[l.TrackingNo] = true
 		return i, nil
 	}
 	return 0, fmt.Errorf("no %s line is left to plant it on", kind)

@@ -56,6 +56,8 @@ type Record struct {
 	Dialect  string         `json:"dialect,omitzero"`   // empty for the reference protocol
 	Request  jsontext.Value `json:"told,omitzero"`      // the order in the dialect's own format
 	Failed   bool           `json:"failed,omitzero"`    // charged, but no label was generated
+	Sandbox  bool           `json:"sandbox,omitzero"`   // sold by a sandbox, and so never billed
+	Payer    string         `json:"payer,omitzero"`     // the paying account, if Request does not name it
 
 	// Voided is true for a charge that a later record voids, and VoidedAt is the time of that record.
 	Voided   bool      `json:"-"`

@@ -114,7 +114,7 @@ func (s *server) authorizePayment(w http.ResponseWriter, r *http.Request) {
 	body.Token = s.IssueToken(paymentTokenKind, paymentTokenLifetime)
 	s.mu.Lock()
 	for _, role := range body.Roles {
-		if role.RoleName == "PAYER" && discount(role.AccountNumber)+discount(role.MID) > 0 {
+		if role.RoleName == "PAYER" {
 			s.payers[body.Token] = role
 		}
 	}
@@ -122,13 +122,17 @@ func (s *server) authorizePayment(w http.ResponseWriter, r *http.Request) {
 	wire.Reply(w, http.StatusOK, body)
 }
 
-// payerDiscount applies the payer's contract, which for returns belongs to the mailer id.
-func (s *server) payerDiscount(r *http.Request, route string) int64 {
+// payer returns the role that the request's payment token names as its payer.
+func (s *server) payer(r *http.Request) paymentRole {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	payer := s.payers[r.Header.Get(paymentTokenHeader)]
+	return s.payers[r.Header.Get(paymentTokenHeader)]
+}
+
+// discount applies the payer's contract, which for returns belongs to the mailer id.
+func (r paymentRole) discount(route string) int64 {
 	if route == returnRoute {
-		return discount(payer.MID)
+		return discount(r.MID)
 	}
-	return discount(payer.AccountNumber)
+	return discount(r.AccountNumber)
 }

@@ -30,7 +30,7 @@ type server struct {
 
 	mu        sync.Mutex
 	reprints  map[string]int         // by label id; reset by a restart
-	payers    map[string]paymentRole // by payment token, for payers with a contract
+	payers    map[string]paymentRole // by payment token
 	processed map[string]bool        // by label id, for labels on a SCAN form
 }
 
@@ -136,8 +136,9 @@ func (s *server) buy(w http.ResponseWriter, r *http.Request) {
 	if references := body.Package.CustomerReference; len(references) > 0 {
 		o.Reference = references[0].ReferenceNumber
 	}
+	payer := s.payer(r)
 	s.Sell(w, r, inEnvironment(r, core.Purchase{
-		Dialect: d, Order: o, Key: key, Digest: core.Digest(raw), Request: wire.Encode(body),
-		AdjustCents: f.prepaid().total() - s.payerDiscount(r, route) - f.cubicDiscount(),
+		Dialect: d, Order: o, Key: key, Digest: core.Digest(raw), Request: wire.Encode(body), Payer: payer.AccountNumber,
+		AdjustCents: f.prepaid().total() - payer.discount(route) - f.cubicDiscount(),
 	}))
 }
