@@ -139,3 +139,21 @@ func TestADownloadEndsTheBillingPeriod(t *testing.T) {
 	require.True(t, repeats, "%s", second)
 	require.Regexp(t, `^SIM-1-000008,2026-12-01,.*,REF6,.*,12.90\nSIM-1-000008,2026-12-01,.*,REF7,.*,12.90\n$`, added)
 }
+
+func TestAPlantGoesOnTheLatestInvoiceThatSuitsIt(t *testing.T) {
+	t.Parallel()
+	s := simtest.New(t, nil)
+	_, label := s.Buy(t, "REF1")
+	s.Buy(t, "REF2")
+	_, err := s.Invoice()
+	require.NoError(t, err)
+	s.Call(t, "POST", "/labels/"+label["label_id"].(string)+"/void", "")
+
+	invoices, err := s.Invoice("double", "orphan")
+	require.NoError(t, err)
+	var lines []string
+	for _, m := range regexp.MustCompile(`(?m)^SIM-1-(\d+),.*,(REF\d|ORPHAN\d+),`).FindAllStringSubmatch(string(invoices), -1) {
+		lines = append(lines, m[1]+" "+m[2])
+	}
+	require.Equal(t, []string{"000002 REF1", "000002 REF2", "000002 REF2", "000003 REF1", "000003 ORPHAN002"}, lines)
+}

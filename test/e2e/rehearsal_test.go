@@ -166,7 +166,7 @@ func TestANightCanBeRehearsedAtEveryDialect(t *testing.T) {
 	}
 	r.requireCleanNight()
 
-	delete(r.services, "our-usps") // Plants apply to a file's last invoice, which is that of the higher account number.
+	delete(r.services, "our-usps") // Plants go on a file's last invoice, which is that of the higher account number.
 	for account := range r.services {
 		r.buy(account, 1, parcel)
 		r.buy(account, 1, parcel)

@@ -98,7 +98,7 @@ func (s *story) reconcilePlanted(ctx context.Context) error {
 
 // reconcile fetches an invoice of the simulated carrier and has it compared.
 func (s *story) reconcile(ctx context.Context, name, plant string) (int, report, []string, error) {
-	text, err := s.client.invoice(ctx, plant)
+	text, err := s.client.invoice(ctx, "neutral", plant)
 	if err != nil {
 		return 0, report{}, nil, err
 	}

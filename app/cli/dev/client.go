@@ -92,9 +92,9 @@ func (c *client) fail(ctx context.Context, fault string) error {
 	return err
 }
 
-// invoice is the carrier's bill for its ledger, with mistakes planted on it.
-func (c *client) invoice(ctx context.Context, planted string) ([]byte, error) {
-	a, err := send(ctx, http.MethodGet, c.carrier+"/_sim/invoice?format=neutral&plant="+planted, nil, "")
+// invoice downloads the simulator's invoices in one format, with mistakes planted on the latest.
+func (c *client) invoice(ctx context.Context, format, planted string) ([]byte, error) {
+	a, err := send(ctx, http.MethodGet, c.carrier+"/_sim/invoice?format="+format+"&plant="+planted, nil, "")
 	if err == nil && a.status != http.StatusOK {
 		err = fmt.Errorf("fetching the carrier's invoice: status %d: %s", a.status, a.body)
 	}

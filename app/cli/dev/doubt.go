@@ -1,13 +1,9 @@
 package dev
 
 import (
-	"bytes"
 	"context"
-	"encoding/csv"
-	"fmt"
 	"net/http"
 	"strings"
-	"time"
 )
 
 // doubt is a carrier that can be asked nothing: it honours no key and shows no labels.
@@ -69,7 +65,11 @@ func (s *story) reconcileDoubt(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	status, r, _, err := s.reconcileFile(ctx, "fedex", "fedex.csv", billingOnline(charge), "--settle")
+	text, err := s.client.invoice(ctx, "fedex", "")
+	if err != nil {
+		return err
+	}
+	status, r, _, err := s.reconcileFile(ctx, "fedex", "fedex.csv", text, "--settle")
 	if err != nil {
 		return err
 	}
@@ -101,22 +101,4 @@ func (s *story) charged(ctx context.Context, reference string) (found entry, err
 	}
 	s.check("charges in the carrier's ledger", 1, n)
 	return found, err
-}
-
-// billingOnline is an invoice over one charge.
-func billingOnline(e entry) []byte {
-	day, amount := e.At.UTC().Format("20060102"), fmt.Sprintf("%d.%02d", e.AmountCents/100, e.AmountCents%100)
-	var file bytes.Buffer
-	_ = csv.NewWriter(&file).WriteAll([][]string{ // Writing to memory cannot fail.
-		{
-			"Bill to Account Number", "Invoice Date", "Invoice Number", "Original Amount Due", "Express or Ground Tracking ID",
-			"Net Charge Amount", "Service Type", "Shipment Date", "Original Customer Reference",
-			"Tracking ID Charge Description", "Tracking ID Charge Amount",
-		},
-		{
-			fedexAccount, time.Now().UTC().Format("20060102"), "900000001", amount, e.TrackingNo,
-			amount, "FEDEX_GROUND", day, e.Reference, "Transportation Charge", amount,
-		},
-	})
-	return file.Bytes()
 }

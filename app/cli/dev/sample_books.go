@@ -27,7 +27,7 @@ func (s *sample) configureNightly(context.Context) error {
 
 // checkInvoice reconciles the simulator's invoice, which has planted mistakes that need review.
 func (s *sample) checkInvoice(ctx context.Context) error {
-	text, err := s.client.invoice(ctx, "after_void,double,wrong_amount,adjustment,orphan")
+	text, err := s.client.invoice(ctx, "neutral", "after_void,double,wrong_amount,adjustment,orphan")
 	if err != nil {
 		return err
 	}

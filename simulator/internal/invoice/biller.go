@@ -46,7 +46,7 @@ type File struct {
 }
 
 // Download returns a file for each layout that has an invoice, or else an empty file in the first layout. The plants apply to
-// the latest invoice of the first file, in this download only.
+// the first file, in this download only.
 func (b *Biller) Download(layouts []Layout, planted []string) (files []File, err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -57,7 +57,7 @@ func (b *Biller) Download(layouts []Layout, planted []string) (files []File, err
 			continue
 		}
 		if len(files) == 0 {
-			if err := l.plant(&invoices[len(invoices)-1], planted); err != nil {
+			if err := l.plant(invoices, planted); err != nil {
 				return nil, err
 			}
 		}

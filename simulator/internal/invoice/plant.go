@@ -6,26 +6,39 @@ import (
 	"slices"
 )
 
-// draft is an invoice being modified by plants. No two plants affect the same label.
+// draft is a file's invoices while plants modify them. No two plants affect the same label.
 type draft struct {
+	// Invoice is the one that the current plant tries.
 	*Invoice
-	feed  bool
-	taken map[string]bool // tracking numbers
+	feed          bool
+	taken, voided map[string]bool // tracking numbers
 	// lastID is the id of the latest planted line.
 	lastID int64
 }
 
-// plant adds the named discrepancies to an invoice that has lines.
-func (l Layout) plant(i *Invoice, names []string) error {
-	const pieces = 99
-	lastEntry := i.Lines[len(i.Lines)-1].ID / idsPerEntry
-	d := draft{Invoice: i, feed: l.Feed, taken: map[string]bool{}, lastID: lastEntry*idsPerEntry + pieces}
+// plant adds each named discrepancy to the latest invoice that has a line for it.
+func (l Layout) plant(invoices []Invoice, names []string) (err error) {
+	d := draft{feed: l.Feed, taken: map[string]bool{}, voided: map[string]bool{}}
+	for _, i := range invoices {
+		for _, line := range i.Lines {
+			if line.Kind == VoidCredit {
+				d.voided[line.TrackingNo] = true
+			}
+			d.lastID = max(d.lastID, line.ID)
+		}
+	}
 	for _, name := range names {
 		plant, ok := plants[name]
 		if !ok {
 			return fmt.Errorf("plant %q is not known", name)
 		}
-		if err := plant(&d); err != nil {
+		for at := range slices.Backward(invoices) {
+			d.Invoice = &invoices[at]
+			if err = plant(&d); err == nil {
+				break
+			}
+		}
+		if err != nil {
 			return fmt.Errorf("planting %s in the format %s: %w", name, l.Format, err)
 		}
 	}
@@ -124,14 +137,8 @@ var plants = map[string]func(*draft) error{
 // take reserves the first line of a kind whose label no other plant has used. It skips the freight of
 // voided labels, so that each discrepancy is independent.
 func (d *draft) take(kind Kind) (int, error) {
-	voided := map[string]bool{}
-	for _, l := range d.Lines {
-		if l.Kind == VoidCredit {
-			voided[l.TrackingNo] = true
-		}
-	}
 	for i, l := range d.Lines {
-		if l.Kind != kind || d.taken[l.TrackingNo] || (kind == Freight && voided[l.TrackingNo]) {
+		if l.Kind != kind || d.taken[l.TrackingNo] || (kind == Freight && d.voided[l.TrackingNo]) {
 			continue
 		}
 		d.taken[l.TrackingNo] = true
