@@ -22,6 +22,7 @@ sources:
     # account: "0012345"
     # date_order: day-first
     # decimal_mark: comma
+    # encoding: windows-1252 # For files without a byte order mark. The default is UTF-8.
 
   # Confirm the server's fingerprint with the carrier, because an impostor would get the password and could supply invoices.
   # A password also answers keyboard-interactive prompts. One-time codes are not supported.

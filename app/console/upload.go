@@ -79,7 +79,7 @@ func (c *Console) ingestion(r *request) (store.Ingestion, error) {
 	recall, mapErr := c.recall(r)
 	options, err := c.Books.ImportOptions(r.Context(), ingest.Options{
 		Format: r.field("format"), Carrier: r.field("carrier"), Entries: c.Entries, Recall: recall,
-		Options: sheet.Options{DateOrder: r.field("dates"), DecimalMark: r.field("decimals"), Account: r.field("account")},
+		Options: sheet.Options{DateOrder: r.field("dates"), DecimalMark: r.field("decimals"), Account: r.field("account"), Encoding: r.field("encoding")},
 	})
 	if err := cmp.Or(uploadErr, err, mapErr); err != nil {
 		return store.Ingestion{}, err
@@ -108,7 +108,7 @@ func (c *Console) previewUpload(r *request) error {
 	return c.render(r, "preview", "Check before importing", data{
 		"Previews": previews, "Formats": formats, "Dates": dateOptions(r.field("dates")), "Decimals": decimalOptions(r.field("decimals")),
 		"Mapped":   slices.ContainsFunc(previews, func(p ingest.Preview) bool { return p.Layout != nil }),
-		"Mappable": mappable(previews), "Kinds": kindLabels,
+		"Mappable": mappable(previews), "Kinds": kindLabels, "Encodings": encodingOptions(r.field("encoding")),
 		"Columns": r.URL.Path + "/columns?" + r.URL.RawQuery, "Download": r.URL.Path + "/columns.yaml?" + r.URL.RawQuery,
 		"Readable": slices.ContainsFunc(previews, func(p ingest.Preview) bool { return p.Lines > 0 && p.Refused == nil }),
 	})
@@ -120,6 +120,15 @@ func dateOptions(selected string) []option {
 
 func decimalOptions(selected string) []option {
 	return options(selected, "=Detect", sheet.Point+"=Point", sheet.Comma+"=Comma")
+}
+
+// encodingOptions lists the code pages in which Windows saves plain text.
+func encodingOptions(selected string) []option {
+	return options(selected, "=UTF-8", "windows-1252=Western European (Windows-1252)", "windows-1250=Central European (Windows-1250)",
+		"windows-1251=Cyrillic (Windows-1251)", "windows-1253=Greek (Windows-1253)", "windows-1254=Turkish (Windows-1254)",
+		"windows-1255=Hebrew (Windows-1255)", "windows-1256=Arabic (Windows-1256)", "windows-1257=Baltic (Windows-1257)",
+		"windows-1258=Vietnamese (Windows-1258)", "windows-874=Thai (Windows-874)", "shift_jis=Japanese (Shift JIS)", "euc-kr=Korean (EUC-KR)",
+		"gbk=Simplified Chinese (GBK)", "big5=Traditional Chinese (Big5)", "utf-16le=UTF-16")
 }
 
 func (c *Console) importUpload(r *request) (string, error) {
@@ -144,6 +153,9 @@ func (c *Console) importUpload(r *request) (string, error) {
 func importResult(f store.File) string {
 	if f.Withdrawn {
 		return f.Name + " was withdrawn and stays withdrawn, so it does not count. To count it, restore it under Files."
+	}
+	if f.NeedsEncoding {
+		return f.Name + " was already imported, and keeps its lines. To read it differently, upload it again and choose its Encoding."
 	}
 	if f.Known {
 		return f.Name + " was already imported."

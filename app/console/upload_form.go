@@ -229,6 +229,9 @@ func (f *columnForm) readConstants(r *request) error {
 // readCharges takes the kind of each type of charge. The form can list the types only once their column is chosen.
 func (f *columnForm) readCharges(r *request) error {
 	c := f.column("kind")
+	if c.Undecoded {
+		return invalid("The column “%s” cannot be decoded. Choose the file's Encoding in the preview, or convert the file to UTF-8.", c.Heading)
+	}
 	if c.More {
 		return invalid("The column “%s” has more than %d different values, or very long ones, so it cannot be the type of charge.", c.Heading, sheet.MaxValues)
 	}

@@ -59,7 +59,7 @@ func (c *Console) outline(r *request) (in store.Ingestion, o ingest.Outline, lay
 	if in, err = c.ingestion(r); err != nil {
 		return in, o, nil, err
 	}
-	o, err = ingest.OutlineOf(r.Context(), in.Input, r.field("file"))
+	o, err = ingest.OutlineOf(r.Context(), in.Input, in.Options, r.field("file"))
 	if fault, ok := errors.AsType[*invoice.FileError](err); ok {
 		err = invalid("%s.", capitalize(fault.Advice))
 	}
@@ -100,7 +100,11 @@ func (c *Console) mapColumns(r *request) error {
 		parameter, err = mapParameter(outline.Headings, form.Map)
 	}
 	if err == nil {
-		return r.redirect(strings.TrimSuffix(r.URL.Path, "/columns") + "?" + url.Values{"map": {parameter}}.Encode())
+		query := url.Values{"map": {parameter}}
+		if in.Options.Encoding != "" {
+			query.Set("encoding", in.Options.Encoding)
+		}
+		return r.redirect(strings.TrimSuffix(r.URL.Path, "/columns") + "?" + query.Encode())
 	}
 	if !r.report(err) {
 		return err

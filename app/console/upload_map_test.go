@@ -20,7 +20,7 @@ import (
 )
 
 var (
-	mappingInput  = regexp.MustCompile(`<input[^>]* name="(file|charge|charges_of|every_\w+)" value="([^"]*)"`)
+	mappingInput  = regexp.MustCompile(`<input[^>]* name="(file|encoding|charge|charges_of|every_\w+)" value="([^"]*)"`)
 	mappingSelect = regexp.MustCompile(`(?s)<select[^>]* name="(\w+)".*?</select>`)
 	mappingOption = regexp.MustCompile(`<option value="([^"]*)"\s*(selected)?>`)
 )
@@ -199,4 +199,23 @@ func TestTheAccountsCurrencyIsSuggested(t *testing.T) {
 	form = v.submitColumns(preview, form, "every_carrier", "sim").requireStatus(t, http.StatusBadRequest)
 	require.Contains(t, form.body, "Check the suggested currency")
 	require.Contains(t, v.get(v.submitColumns(preview, form).location(t)).body, "40.00\u00a0USD")
+}
+
+func TestAnUploadCanNameItsEncoding(t *testing.T) {
+	t.Parallel()
+	v := mappingVisitor(t)
+	const file = "Invoice,Date,Parcel,Net,Geb\xfchr\nI1,2026-03-09,T1,40.00,8.00\n"
+	preview := v.uploadFile("1.csv", file)
+	page := v.get(preview)
+	require.Contains(t, page.body, "is not UTF-8: convert the file to UTF-8, or name its encoding")
+	require.Contains(t, page.body, `<option value="windows-1252"`)
+	v.get(preview+"?encoding=ansi").requireStatus(t, http.StatusBadRequest)
+
+	form := v.get(v.get(preview+"?encoding=windows-1252").linkTo(t, "Map columns"))
+	require.Contains(t, form.body, "Gebühr")
+	v.post(v.submitColumns(preview, form, "every_currency", "EUR", "column4", "amounts.brokerage").location(t))
+	require.Equal(t, "I1 2026-03-09 brokerage 800, I1 2026-03-09 freight 4000", v.storedLines())
+
+	v.post(v.uploadFile("1.csv", file))
+	require.Contains(t, v.get("/invoices").body, "was already imported, and keeps its lines")
 }

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"waybill/carrier/invoice"
+	"waybill/carrier/sheet"
 )
 
 var extraCodes = map[string]invoice.Kind{
@@ -30,4 +31,11 @@ var extraNames = invoice.NewChargeTable(map[invoice.Kind]string{
 // extraKind classifies an extra charge by its code, or else by its name.
 func extraKind(code, name string) invoice.Kind {
 	return cmp.Or(extraCodes[strings.ToUpper(code)], extraNames.Classify(name))
+}
+
+// extraName reads the name of an extra charge. The names in extraNames are ASCII, so only that of a tax or duty needs decoding.
+func extraName(r *sheet.Row, code string, c sheet.Col) string {
+	return r.ChargeName(c, func(name string) invoice.Kind {
+		return invoice.Line{Kind: extraKind(code, name), Text: name}.CostKind()
+	})
 }

@@ -22,16 +22,17 @@ func (b *book) shipment(r *sheet.Row, key billKey, base invoice.Line, total carr
 	base.Unstated, base.StatedCents = of.absent, of.line.StatedCents
 	base.DueDate = cmp.Or(base.DueDate, of.line.DueDate)
 	s := charges{base: base}
-	s.add(invoice.Freight, "weight", "Weight charge "+r.Words(b.product), r.Money(b.weightCharge, key.currency))
+	s.add(invoice.Freight, "weight", "Weight charge "+r.Remark(b.product), r.Money(b.weightCharge, key.currency))
 	for i, c := range b.discounts {
 		s.add(invoice.Accessorial, fmt.Sprintf("discount-%d", i+1), "Discount", r.Money(c, key.currency))
 	}
 	for i, p := range b.others {
-		name := r.Words(p.Label)
+		name := extraName(r, "", p.Label)
 		s.add(extraKind("", name), fmt.Sprintf("other-%d", i+1), name, r.Money(p.Amount, key.currency))
 	}
 	for _, x := range b.extras {
-		code, name := r.ID(x.code), r.Words(x.name)
+		code := r.ID(x.code)
+		name := extraName(r, code, x.name)
 		s.add(extraKind(code, name), "xc-"+code[:min(len(code), 16)], name, x.net(r, key.currency))
 	}
 	s.add(invoice.Tax, "tax", "Tax", r.Money(b.tax, key.currency))

@@ -203,7 +203,7 @@ func (b billing) breakDown(r *sheet.Row, base invoice.Line, net carrier.Money) [
 		sum += amount.Cents
 	}
 	if transportation := r.Money(b.transportation, net.Currency); transportation.Cents != 0 && sum != net.Cents {
-		service := cmp.Or(r.Words(b.service), r.Words(b.ground))
+		service := cmp.Or(r.Remark(b.service), r.Remark(b.ground))
 		line := chargeLine("Transportation Charge", transportation)
 		line.Text = "Transportation Charge " + service
 		if len(lines) == 0 || abs(net.Cents-sum-transportation.Cents) < abs(net.Cents-sum) {

@@ -11,7 +11,7 @@ import (
 
 var (
 	totalLabel = regexp.MustCompile(`(?i)^((grand|invoice|sub)[ -]?)?(totals?|sum|summe|gesamt(summe|betrag)?|totaal|totale):?$`)
-	noteText   = regexp.MustCompile(`^[\pL#*(][^,;\t|]* [^,;\t|]*([,;][^,;\t|]*){0,2}$|^sep=.?$|^\x1a$`)
+	noteText   = regexp.MustCompile(`^[\pL\x{FFFD}#*(][^,;\t|]* [^,;\t|]*([,;][^,;\t|]*){0,2}$|^sep=.?$|^\x1a$`)
 )
 
 // decoration says what a row that is not valid data is instead, or returns "" if it may be a charge.

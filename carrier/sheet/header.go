@@ -193,7 +193,9 @@ func (h *Header) Check() error {
 		return nil
 	}
 	advice := "the header lacks " + strings.Join(h.missing, ", ")
-	if !slices.Contains(h.read, true) {
+	if slices.ContainsFunc(h.raw, invoice.Undecoded) {
+		advice += ", and " + h.table.EncodingAdvice("one of its headings")
+	} else if !slices.Contains(h.read, true) {
 		advice += ": the first row must name the columns, separated by commas"
 	}
 	return &invoice.FileError{Fault: invoice.ColumnMissing, Advice: advice}

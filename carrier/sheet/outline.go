@@ -21,6 +21,8 @@ type Column struct {
 	// Values has the first different values. More is true if it omits any, because they are too many or too long.
 	Values []string
 	More   bool
+	// Undecoded is true if it omits a value that cannot be decoded.
+	Undecoded bool
 }
 
 // FindHeadings sets TitleLines to the most likely header of a table in an unknown format, and returns its
@@ -39,6 +41,18 @@ func (t *Table) FindHeadings() (headings []string) {
 
 func isNumeric(cell string) bool {
 	return strings.ContainsFunc(cell, unicode.IsDigit) && !strings.ContainsFunc(cell, unicode.IsLetter)
+}
+
+// CheckHeadings returns an error if the likely headings of a table in an unknown format cannot be decoded. Such headings
+// match no column map. They include UTF-16 without a byte order mark, which has a NUL beside each ASCII character.
+func (t *Table) CheckHeadings() error {
+	heads, _ := t.Heads() // Reading the table reports the fault.
+	if t.FindHeadings(); t.TitleLines < len(heads) {
+		if line := string(heads[t.TitleLines]); invoice.Undecoded(line) || strings.Contains(line, "\x00") {
+			return invoice.Unreadable("%s", t.EncodingAdvice("the file is in no known format, and its header"))
+		}
+	}
+	return nil
 }
 
 // HeadingsKey identifies a set of headings, whatever their order, case and spacing.
@@ -77,6 +91,8 @@ func isShortText(s string) bool { return len(s) <= maxText && !invoice.Damaged(s
 func addValue(c *Column, value string) {
 	switch {
 	case value == "", c.More && len(c.Values) == MaxValues, slices.Contains(c.Values, value):
+	case invoice.Undecoded(value):
+		c.Undecoded = true
 	case len(c.Values) == MaxValues, !isShortText(value):
 		c.More = true
 	default:

@@ -75,12 +75,19 @@ func (r *Row) checkWidth() {
 // Text returns a field without surrounding white space. Damaged text rejects the row.
 func (r *Row) Text(c Col) string {
 	value := strings.TrimSpace(r.raw(c))
-	if invoice.Damaged(value) {
-		r.Complain(invoice.TextDamaged, c.name, c.name+
-			" holds control characters or letters in another encoding than the rest: save the file as \"CSV UTF-8\"")
-		return ""
+	switch {
+	case invoice.Undecoded(value):
+		r.complainOfEncoding(c)
+	case invoice.Damaged(value):
+		r.Complain(invoice.TextDamaged, c.name, c.name+" has control characters: download the file again")
+	default:
+		return value
 	}
-	return value
+	return ""
+}
+
+func (r *Row) complainOfEncoding(c Col) {
+	r.Complain(invoice.TextDamaged, c.name, r.file.table.EncodingAdvice(c.name))
 }
 
 // NeedText is [Row.Text], but rejects the row if the field is empty.
@@ -145,19 +152,44 @@ func (r *Row) OurReference(columns ...Col) string {
 	references := make([]string, 0, 8)
 	for _, c := range columns {
 		if cell := r.raw(c); cell != "" {
-			references = append(references, cell)
+			references = append(references, strings.ToValidUTF8(cell, "")) // It may be beside a space of another encoding.
 		}
 	}
 	return invoice.OurReference(references...)
 }
 
 // Words returns sanitised text, truncated to the maximum length of a charge's name.
-func (r *Row) Words(c Col) string {
-	value := carrier.Sanitise(r.Text(c))
+func (r *Row) Words(c Col) string { return shorten(carrier.Sanitise(r.Text(c))) }
+
+func shorten(value string) string {
 	if len(value) > maxText {
 		value = strings.TrimSpace(strings.ToValidUTF8(value[:maxText], ""))
 	}
 	return value
+}
+
+// Remark is [Row.Words] for text that is only shown. It replaces each byte that cannot be decoded, instead of rejecting the row.
+func (r *Row) Remark(c Col) string {
+	raw := r.raw(c)
+	if !invoice.Undecoded(raw) {
+		return r.Words(c)
+	}
+	r.file.Note(r.file.table.EncodingAdvice("some letters are shown as \uFFFD, because " + c.name))
+	return shorten(carrier.Sanitise(string([]rune(raw))))
+}
+
+// ChargeName is [Row.Remark] for the name of a charge that also has a code or a kind. Undecoded text rejects the row
+// only if it may hide a word that changes the result of kindOf, such as a tax on goods.
+func (r *Row) ChargeName(c Col, kindOf func(name string) invoice.Kind) string {
+	name := r.Remark(c)
+	if !invoice.Undecoded(name) {
+		return name
+	}
+	kind := kindOf(name)
+	if slices.ContainsFunc(invoice.Spellings(name), func(other string) bool { return kindOf(other) != kind }) {
+		r.complainOfEncoding(c)
+	}
+	return name
 }
 
 // Date parses a date, or returns 0 for an empty cell. It tries the given [time] layouts first, then

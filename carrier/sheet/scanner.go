@@ -36,7 +36,7 @@ type record struct {
 }
 
 func newScanner(t *Table) (*scanner, error) {
-	text, err := decode(io.NewSectionReader(t, 0, t.Size()))
+	text, err := t.text()
 	if err != nil {
 		return nil, err
 	}

@@ -159,7 +159,7 @@ func (s *Rows) survey() error {
 		if r.no <= s.table.TitleLines || len(r.cells) < width {
 			continue
 		}
-		row := Row{cells: r.cells}
+		row := Row{cells: r.cells, file: s}
 		for _, c := range s.amounts {
 			if cell := row.raw(c); cell != "" {
 				number, _ := splitAmount(cell)

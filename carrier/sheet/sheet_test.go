@@ -46,8 +46,8 @@ func TestEncodings(t *testing.T) {
 	for name, tt := range map[string]struct{ file, want string }{
 		"UTF8":           {"id,text\n1,Zuschläge €\n", "Zuschläge €"},
 		"ByteOrderMark":  {"\xef\xbb\xbfid,text\n1,ä\n", "ä"},
-		"Western":        {"id,text\n1,Zuschl\xe4ge \x80\n", "Zuschläge €"},
-		"WesternLate":    {"id,text\n" + strings.Repeat("1,x\n", 5000) + "1,\xe4\n", "ä"},
+		"UTF16":          {"\xff\xfei\x00d\x00,\x00t\x00e\x00x\x00t\x00\n\x001\x00,\x00\xe4\x00", "ä"},
+		"UnusedColumn":   {"id,text,Stra\xdfe\n1,ä,M\xfcller\n\xdcbersicht zu Ende\n", "ä"},
 		"SplitCharacter": {"id,text\n" + strings.Repeat("1,x\n", 1021) + "1,xxx\u20ac\n", "xxx€"},
 		"Tabs":           {"id\ttext\n1\ta,b\n", "a,b"},
 		"Semicolons":     {"id;text\n1;a,b\n", "a,b"},
@@ -67,6 +67,7 @@ func TestDamagedText(t *testing.T) {
 	t.Parallel()
 	for name, file := range map[string]string{
 		"UTF8ThenNot":     "id,text\n1,ä\n2,\xe4\n",
+		"Western":         "id,text\n1,a\n2,Zuschl\xe4ge\n",
 		"NothingInThere":  "id,text\n1,a\n2,\x81\n",
 		"ControlSequence": "id,text\n1,a\n2,\x1b[2J\n",
 	} {

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"golang.org/x/text/encoding/htmlindex"
+
 	"waybill/carrier/invoice"
 )
 
@@ -26,6 +28,9 @@ type Options struct {
 
 	// Account is the account number of files that have no account column.
 	Account string `yaml:"account"`
+
+	// Encoding is that of files without a byte order mark, by its name in the WHATWG Encoding Standard. The default is UTF-8.
+	Encoding string `yaml:"encoding"`
 }
 
 // Validate checks the values of the options.
@@ -35,6 +40,9 @@ func (o Options) Validate() error {
 	}
 	if !slices.Contains([]string{"", Point, Comma}, o.DecimalMark) {
 		return fmt.Errorf("the decimal mark is %q: use %s or %s", o.DecimalMark, Point, Comma)
+	}
+	if _, err := htmlindex.Get(o.Encoding); err != nil && o.Encoding != "" {
+		return fmt.Errorf("the encoding %q is unknown: use a name such as windows-1252, iso-8859-2 or shift_jis", o.Encoding)
 	}
 	return nil
 }
@@ -49,6 +57,8 @@ type Table struct {
 	TitleLines int
 	// Workbook is true for a converted worksheet, whose number cells always have a decimal point.
 	Workbook bool
+	// EncodingIsSettable is true if the user can set [Options.Encoding], so that advice may suggest it.
+	EncodingIsSettable bool
 
 	// Accepted counts the rows read. Skipped counts title, total, note and repeated header rows.
 	Accepted, Skipped int64
@@ -56,6 +66,8 @@ type Table struct {
 	Recognised int
 	// Notes describe skipped rows and assumptions.
 	Notes []string
+	// Undecoded is true if text that was read could not be decoded.
+	Undecoded bool
 }
 
 const (

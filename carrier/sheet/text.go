@@ -2,14 +2,12 @@ package sheet
 
 import (
 	"bufio"
-	"encoding/binary"
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
-	"strings"
-	"unicode/utf8"
 
-	"golang.org/x/text/encoding/charmap"
+	"golang.org/x/text/encoding/htmlindex"
 	"golang.org/x/text/encoding/unicode"
 	"golang.org/x/text/transform"
 
@@ -24,97 +22,38 @@ var notText = []struct{ start, advice string }{
 	{"\x1f\x8b", "the file is compressed: unpack it first"},
 }
 
-// decode converts UTF-8, UTF-16 or Windows-1252 to UTF-8 without a byte order mark.
-func decode(r io.Reader) (io.Reader, error) {
-	buffered := bufio.NewReaderSize(r, 32<<10)
-	peeked, err := buffered.Peek(4)
+// text returns the table as UTF-8. A byte order mark overrides [Options.Encoding]. Bytes that cannot be decoded
+// do not stop the reading, because they may be in an unused column.
+func (t *Table) text() (io.Reader, error) {
+	buffered := bufio.NewReaderSize(io.NewSectionReader(t, 0, t.Size()), 32<<10)
+	head, err := buffered.Peek(4)
 	if err != nil && !errors.Is(err, io.EOF) {
 		return nil, fmt.Errorf("reading the table: %w", err)
 	}
-	head := string(peeked) + "    "
 	for _, f := range notText {
-		if strings.HasPrefix(head, f.start) {
+		if bytes.HasPrefix(head, []byte(f.start)) {
 			return nil, invoice.Unreadable("%s", f.advice)
 		}
 	}
-	var text transform.Transformer = &decoder{}
+	var named transform.Transformer = transform.Nop
+	if t.Encoding != "" && !t.Workbook {
+		e, err := htmlindex.Get(t.Encoding)
+		if err != nil {
+			return nil, err
+		}
+		named = e.NewDecoder()
+	}
+	return transform.NewReader(buffered, unicode.BOMOverride(named)), nil
+}
+
+// EncodingAdvice returns the cause and the cures for a text that cannot be decoded, and sets [Table.Undecoded].
+func (t *Table) EncodingAdvice(subject string) string {
+	t.Undecoded = true
 	switch {
-	case head[:2] == "\xff\xfe", head[1]|head[3] == 0:
-		text = unicode.UTF16(unicode.LittleEndian, unicode.UseBOM).NewDecoder()
-	case head[:2] == "\xfe\xff", head[0]|head[2] == 0:
-		text = unicode.UTF16(unicode.BigEndian, unicode.UseBOM).NewDecoder()
-	case head[:3] == "\ufeff":
-		_, _ = buffered.Discard(3)
+	case t.Encoding != "":
+		return subject + " is not valid in the encoding " + t.Encoding + ": convert the file to UTF-8, or name another encoding"
+	case t.EncodingIsSettable:
+		return subject + " is not UTF-8: convert the file to UTF-8, or name its encoding, such as windows-1252"
 	}
-	return transform.NewReader(buffered, text), nil
-}
-
-// decoder makes UTF-8 of a file that is UTF-8 or Windows-1252. The first character beyond ASCII decides
-// for the whole file: what came before it is the same in both. A file that breaks its own rule later is
-// passed on as it is, so that the field shows up as damaged.
-type decoder struct {
-	decided bool
-	western bool
-}
-
-var _ transform.Transformer = (*decoder)(nil)
-
-// Reset implements [transform.Transformer].
-func (d *decoder) Reset() { *d = decoder{} }
-
-// Transform implements [transform.Transformer].
-func (d *decoder) Transform(dst, src []byte, atEOF bool) (nDst, nSrc int, err error) {
-	if !d.decided {
-		n := copy(dst, src[:asciiPrefix(src)])
-		nDst, nSrc, src = n, n, src[n:]
-		switch {
-		case len(src) == 0:
-			return nDst, nSrc, nil
-		case src[0] < utf8.RuneSelf:
-			return nDst, nSrc, transform.ErrShortDst
-		case !utf8.FullRune(src) && !atEOF:
-			return nDst, nSrc, transform.ErrShortSrc
-		}
-		r, _ := utf8.DecodeRune(src)
-		d.decided, d.western = true, r == utf8.RuneError
-		dst = dst[nDst:]
-	}
-	if d.western {
-		m, n, err := fromWestern(dst, src)
-		return nDst + m, nSrc + n, err
-	}
-	n := copy(dst, src)
-	if n < len(src) {
-		err = transform.ErrShortDst
-	}
-	return nDst + n, nSrc + n, err
-}
-
-func asciiPrefix(b []byte) int {
-	const highBits = 0x8080808080808080
-	i := 0
-	for len(b)-i >= 8 && binary.LittleEndian.Uint64(b[i:])&highBits == 0 {
-		i += 8
-	}
-	for i < len(b) && b[i] < utf8.RuneSelf {
-		i++
-	}
-	return i
-}
-
-// fromWestern decodes Windows-1252. The five bytes that mean nothing there become control characters,
-// as Windows itself has it, by which fields are known as damaged.
-func fromWestern(dst, src []byte) (nDst, nSrc int, err error) {
-	for _, b := range src {
-		r := charmap.Windows1252.DecodeByte(b)
-		if r == utf8.RuneError {
-			r = rune(b)
-		}
-		if nDst+utf8.RuneLen(r) > len(dst) {
-			return nDst, nSrc, transform.ErrShortDst
-		}
-		nDst += utf8.EncodeRune(dst[nDst:], r)
-		nSrc++
-	}
-	return nDst, nSrc, nil
+	return subject + ` is not UTF-8: save the file as "CSV UTF-8"`
 }

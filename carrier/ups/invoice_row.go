@@ -64,7 +64,6 @@ func (names nameKinds) readRow(r *sheet.Row, lines []invoice.Line) []invoice.Lin
 		Reference: r.OurReference(shipmentReference1, shipmentReference2, packageReference1, packageReference2,
 			packageReference3, packageReference4, packageReference5),
 		ShipDate: r.Date(transactionDate),
-		Text:     r.Words(description),
 	}
 	if line.InvoiceDate == 0 {
 		r.Complain(invoice.FieldMissing, "invoice date", "invoice date is empty")
@@ -75,6 +74,12 @@ func (names nameKinds) readRow(r *sheet.Row, lines []invoice.Line) []invoice.Lin
 	}
 	readAmounts(r, &line)
 	c := readCharge(r)
+	line.Text = r.ChargeName(description, func(name string) invoice.Kind {
+		named := line
+		named.Text = name
+		c.sort(&named, names.of(name))
+		return named.CostKind()
+	})
 	c.sort(&line, names.of(line.Text))
 	line.LineNo = c.name()
 	return append(lines, line)

@@ -126,3 +126,16 @@ func FuzzBillingData(f *testing.F) {
 	testfile.Seed(f, "testdata/*.csv")
 	f.Fuzz(func(t *testing.T, file []byte) { invoicetest.Check(t, ups.BillingData{}, file) })
 }
+
+func TestAnUndecodedNameMattersOnlyIfItMayChangeTheKind(t *testing.T) {
+	t.Parallel()
+	for charge, rejected := range map[string]bool{
+		"ACC Zuschlag f\xfcr Gro\xdfpakete": false, "FRT \xc4\xc4\xd1": false, "GOV Z\xf6lle": false, "BRK D\xe9douanement": false,
+		"TAX TVA \xe0 payer": false, "TAX \xc4\xc4\xd1": false,
+		"TAX IVA de importaci\xf3n": true, "GOV \xc4\xc4\xd1": true, "MSC Z\xf6lle": true,
+	} {
+		class, name, _ := strings.Cut(charge, " ")
+		k := invoicetest.Read(t, ups.BillingData{}, row(map[int]string{44: class, 46: name}))
+		require.Equal(t, rejected, len(k.Rejects) == 1, "%q", charge)
+	}
+}

@@ -98,22 +98,27 @@ func (o Options) detect(t *sheet.Table) (invoice.Dialect, error) {
 			}
 		}
 	}
-	return nil, o.nearest(candidates, heads)
+	err = o.nearest(candidates, t, heads)
+	if _, unknown := errors.AsType[noTableError](err); unknown && !t.Workbook {
+		err = cmp.Or(t.CheckHeadings(), err)
+	}
+	return nil, err
 }
 
 // minRecognised is the number of known columns from which a header resembles a format.
 const minRecognised = 4
 
 // nearest explains what the most similar format is missing.
-func (o Options) nearest(candidates []invoice.Dialect, heads [][]byte) error {
+func (o Options) nearest(candidates []invoice.Dialect, table *sheet.Table, heads [][]byte) error {
 	var best *invoice.FileError
 	most := -1
 	for _, head := range heads {
 		for _, d := range candidates {
-			t := &sheet.Table{SectionReader: io.NewSectionReader(bytes.NewReader(head), 0, int64(len(head))), Options: o.Options}
+			head := append([]byte("\ufeff"), head...) // The mark overrides a named encoding, because the head is already decoded.
+			t := o.table(io.NewSectionReader(bytes.NewReader(head), 0, int64(len(head))), false)
 			err := d.Read(t, &reader{emit: func(int, invoice.Line) error { return nil }})
 			if fault, ok := errors.AsType[*invoice.FileError](err); ok && fault.Fault != invoice.FileEmpty && t.Recognised > most {
-				most = t.Recognised
+				most, table.Undecoded = t.Recognised, t.Undecoded
 				best = &invoice.FileError{Fault: fault.Fault, Advice: "the nearest format is " + d.Name() + ", but " + fault.Advice}
 				if o.Map != nil {
 					best.Advice = "the file does not match the column map: " + fault.Advice

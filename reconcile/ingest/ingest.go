@@ -56,6 +56,11 @@ func (o Options) String() string {
 	return fmt.Sprintf("v%d %s", readerVersion, text)
 }
 
+// table returns a file's text, or a converted worksheet, with the options.
+func (o Options) table(data *io.SectionReader, workbook bool) *sheet.Table {
+	return &sheet.Table{SectionReader: data, Options: o.Options, Workbook: workbook, EncodingIsSettable: true}
+}
+
 // Reading summarises how a file was read.
 type Reading struct {
 	Name, SHA256 string
@@ -74,6 +79,8 @@ type Reading struct {
 	Rejections     []invoice.Rejection
 	// Refused says why the file was not read to its end, or is nil.
 	Refused *invoice.FileError
+	// Undecoded is true if the reading met text that it could not decode.
+	Undecoded bool `json:",omitempty"`
 }
 
 // maxRejections is the number of rejected rows after which a file is refused.
@@ -93,7 +100,7 @@ func (f *File) Read(ctx context.Context, o Options, emit func(sheet int, l invoi
 	if f.workbook {
 		err = r.readWorkbook(ctx, f)
 	} else {
-		err = r.readTable(&sheet.Table{SectionReader: f.data})
+		err = r.readTable(o.table(f.data, false))
 	}
 	if err = cmp.Or(ctx.Err(), f.local.check(), err); errors.As(err, &r.Refused) {
 		err = nil
@@ -114,7 +121,7 @@ type reader struct {
 }
 
 func (r *reader) readTable(t *sheet.Table) error {
-	t.Options = r.options.Options
+	defer func() { r.Undecoded = r.Undecoded || t.Undecoded }()
 	if m := r.options.Map; m != nil {
 		t.DateOrder, t.DecimalMark = cmp.Or(t.DateOrder, m.Options().DateOrder), cmp.Or(t.DecimalMark, m.Decimals)
 	}
@@ -145,7 +152,7 @@ func (r *reader) readWorkbook(ctx context.Context, f *File) error {
 		}
 		r.sheet = i
 		err = f.budget.spool(ctx, rows, func(data *io.SectionReader) error {
-			return r.readTable(&sheet.Table{SectionReader: data, Workbook: true})
+			return r.readTable(r.options.table(data, true))
 		})
 		_ = rows.Close()
 		if _, other := errors.AsType[noTableError](err); other {

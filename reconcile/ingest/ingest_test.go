@@ -4,6 +4,7 @@ import (
 	"archive/zip"
 	"cmp"
 	"compress/gzip"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -167,4 +168,46 @@ func FuzzInspect(f *testing.F) {
 		}
 		require.Equal(t, p.Sample, inspect(t, gzipped(content), Options{})[0].Sample)
 	})
+}
+
+func TestANamedEncoding(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct{ encoding, mark, text, want string }{
+		"Western":       {"windows-1252", "", "Zuschl\xe4ge \x80", "Zuschläge €"},
+		"Cyrillic":      {"CP1251", "", "\xc4\xc4\xd1", "ДДС"},
+		"MarkOverrides": {"windows-1252", "\ufeff", "Zuschläge", "Zuschläge"},
+		"OnlyShown":     {"", "", "Zuschl\xe4ge", "Zuschl\uFFFDge"},
+	} {
+		o := Options{Encoding: tt.encoding}
+		p := inspect(t, tt.mark+header+strings.Replace(charge, "Ground", tt.text, 1), o)[0]
+		require.Equal(t, tt.want, p.Sample[0].Text, name)
+		require.Equal(t, name == "OnlyShown", p.Undecoded, name)
+	}
+}
+
+func TestUndecodedTextNamesItsCauseAndCures(t *testing.T) {
+	t.Parallel()
+	const cures = "is not UTF-8: convert the file to UTF-8, or name its encoding"
+	importVAT := header + strings.NewReplacer("freight", "duty", "Ground", "\xc4\xc4\xd1").Replace(charge)
+	mapped := &neutral.Map{Columns: map[string]string{"currency": "Währung"}}
+	wide := strings.Join(strings.Split(header+charge, ""), "\x00") + "\x00"
+	for name, tt := range map[string]struct {
+		content string
+		options Options
+		says    string
+	}{
+		"MayBeATax":     {importVAT, Options{}, "description " + cures},
+		"WrongEncoding": {importVAT, Options{Encoding: "utf-8"}, "is not valid in the encoding utf-8"},
+		"Amount":        {header + strings.Replace(charge, "12.40", "1\xa0012.40", 1), Options{}, "amount " + cures},
+		"MappedHeading": {strings.Replace(header, "currency", "W\xe4hrung", 1) + charge, Options{Map: mapped}, cures},
+		"UnknownFormat": {"Nr,W\xe4hrung\n1,EUR\n", Options{}, cures},
+		"UTF16":         {wide, Options{}, cures},
+	} {
+		p := inspect(t, tt.content, tt.options)[0]
+		require.Zero(t, p.Lines, name)
+		require.True(t, p.Undecoded, name)
+		require.Contains(t, fmt.Sprint(p.Refused, p.Rejections), tt.says, name)
+	}
+	require.EqualValues(t, 1, inspect(t, wide, Options{Encoding: "utf-16le"})[0].Lines)
+	require.True(t, inspect(t, "Nr,Name\n1,M\xfcller\n", Options{})[0].Refused.Unrecognised, "its columns can be mapped")
 }

@@ -38,7 +38,7 @@ func (o Options) For(ctx context.Context, f *File) (Options, error) {
 		return o, nil
 	}
 	var headings []string
-	err := f.widestTable(ctx, headBytes, func(_ *sheet.Table, found []string) error {
+	err := f.widestTable(ctx, o, headBytes, func(_ *sheet.Table, found []string) error {
 		headings = found
 		return nil
 	})
@@ -72,12 +72,12 @@ const (
 
 // OutlineOf describes the file of an input that has a SHA-256. It returns an [invoice.FileError] if there is no
 // such file, or if it has no table with headings.
-func OutlineOf(ctx context.Context, in Input, sha256 string) (o Outline, err error) {
+func OutlineOf(ctx context.Context, in Input, options Options, sha256 string) (o Outline, err error) {
 	err = Unpack(ctx, in, func(f *File) error {
 		if f.SHA256 != sha256 {
 			return nil
 		}
-		return f.widestTable(ctx, MaxBytes, func(t *sheet.Table, headings []string) (err error) {
+		return f.widestTable(ctx, options, MaxBytes, func(t *sheet.Table, headings []string) (err error) {
 			if len(headings) > maxOutlined {
 				return invoice.Unreadable("the file has more columns than the limit of %d: export fewer", maxOutlined)
 			}
@@ -94,10 +94,10 @@ func OutlineOf(ctx context.Context, in Input, sha256 string) (o Outline, err err
 
 // widestTable calls use for each table that has more headings than those before it, so that the last call is
 // for the widest. It reads up to limit bytes of each worksheet.
-func (f *File) widestTable(ctx context.Context, limit int64, use func(t *sheet.Table, headings []string) error) error {
+func (f *File) widestTable(ctx context.Context, o Options, limit int64, use func(t *sheet.Table, headings []string) error) error {
 	var most int
 	visit := func(data *io.SectionReader) error {
-		t := &sheet.Table{SectionReader: data, Workbook: f.workbook}
+		t := o.table(data, f.workbook)
 		if headings := t.FindHeadings(); len(headings) > most {
 			most = len(headings)
 			return use(t, headings)

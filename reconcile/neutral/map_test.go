@@ -52,7 +52,7 @@ func TestMappedFile(t *testing.T) {
 		LineNo: "freight", Kind: invoice.Freight, TrackingNo: "0599", Reference: "WB00000000E1JM400000G0000004",
 		Amount: carrier.Money{Cents: 100840, Currency: "EUR"}, Unstated: true,
 	}, k.Lines[0]))
-	require.Equal(t, []string{"Empfänger"}, k.Columns)
+	require.Equal(t, []string{"Empf\uFFFDnger"}, k.Columns)
 }
 
 func TestMappedFileComplainsInItsMapsWords(t *testing.T) {

@@ -98,7 +98,7 @@ func TestReadRejectsARowAndGoesOn(t *testing.T) {
 		{"ScientificAccount", "00042", "4.2E+10", invoice.IDCorrupted, "account"},
 		{"LongTracking", "SIM0001", strings.Repeat("R", 65), invoice.FieldTooLong, "tracking_no"},
 		{"NUL", "SIM0001", "SIM\x000001", invoice.TextDamaged, "tracking_no"},
-		{"NeitherUTF8NorWestern", "Ground", "Gr\x81nd", invoice.TextDamaged, "description"},
+		{"NotUTF8", "SIM0001", "SIM\xa00001", invoice.TextDamaged, "tracking_no"},
 		{"EmptyInvoiceNo", "I-1", " ", invoice.FieldMissing, "invoice_no"},
 		{"QuotesOnlyAccount", "00042", "'", invoice.FieldMissing, "account"},
 		{"EmptyAmount", "8.40,8.40", ",8.40", invoice.FieldMissing, "amount"},

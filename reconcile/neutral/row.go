@@ -59,8 +59,8 @@ func (c columns) read(r *sheet.Row, lines []invoice.Line) []invoice.Line {
 		TrackingNo:  r.ID(c.trackingNo),
 		Reference:   r.OurReference(c.reference),
 		ShipDate:    r.Date(c.shipDate, c.layouts...),
-		Text:        r.Words(c.description),
 	}
+	line.Text = r.ChargeName(c.description, func(name string) invoice.Kind { return invoice.Line{Kind: line.Kind, Text: name}.CostKind() })
 	line.DueDate = r.DueDate(c.dueDate, line.InvoiceDate, c.layouts...)
 	line.LineNo = c.readLineNo(r, line.Kind)
 	currency := r.Currency(c.mapping.translated(r, "currency", c.currency))

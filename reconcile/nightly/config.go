@@ -56,6 +56,7 @@ type sourceConfig struct {
 	Account     string `yaml:"account"`
 	DateOrder   string `yaml:"date_order"`
 	DecimalMark string `yaml:"decimal_mark"`
+	Encoding    string `yaml:"encoding"`
 
 	source  source.Source
 	options ingest.Options
@@ -141,7 +142,7 @@ func (s *sourceConfig) prepare(dir string) error {
 	columns, err := ingest.LoadMap(s.Columns)
 	s.source, s.options = given[0], ingest.Options{
 		Format: s.Format, Map: columns, Carrier: s.Carrier,
-		Options: sheet.Options{DateOrder: s.DateOrder, DecimalMark: s.DecimalMark, Account: s.Account},
+		Options: sheet.Options{DateOrder: s.DateOrder, DecimalMark: s.DecimalMark, Account: s.Account, Encoding: s.Encoding},
 	}
 	return cmp.Or(err, s.source.Validate(), s.options.Validate())
 }

@@ -109,7 +109,7 @@ func remedies(kinds []reconcile.Kind) (lines []string) {
 		}
 	}
 	if slices.ContainsFunc(kinds, reconcile.Kind.MayBeMisread) {
-		lines = append(lines, "To read a file differently, upload it in the console, or set columns, date_order, decimal_mark or account on its source.",
+		lines = append(lines, "To read a file differently, upload it in the console, or set columns, date_order, decimal_mark, encoding or account on its source.",
 			"If you have replaced a file, acknowledge its finding.")
 	}
 	return lines

@@ -24,6 +24,8 @@ type File struct {
 	IDs map[string]int64
 	// Known is true if the same bytes had already been read with the same options.
 	Known bool
+	// NeedsEncoding is true of a known file whose earlier reading stays, because the new options cannot decode it.
+	NeedsEncoding bool
 	// Withdrawn is true if a person has withdrawn these bytes. They are stored, but do not count.
 	Withdrawn bool
 	// EarlierCarriers lists the carriers that had an earlier reading of these bytes, which may include [Unassigned].

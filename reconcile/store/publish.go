@@ -29,6 +29,13 @@ type earlierReadings struct {
 	ids      []int64
 	carriers []string
 	lines    int64
+	// file describes them as a result.
+	file File
+}
+
+// decodedAll reports whether the readings decoded and read every row.
+func (e earlierReadings) decodedAll() bool {
+	return e.lines > 0 && e.file.Rejected == 0 && e.file.Refused == nil && !e.file.Undecoded
 }
 
 // findEarlier locks the file's content for the transaction, and returns its current readings. If they used the same
@@ -45,12 +52,12 @@ func (w *writer) findEarlier(ctx context.Context, tx pgx.Tx) (e earlierReadings,
 		WHERE sha256 = $1 AND NOT superseded AND ($2 = '' OR carrier IN ($2, $4))`,
 		w.file.SHA256, w.Options.Carrier, w.Options.String(), Unassigned,
 	).Scan(&known.Known, &known.Reading, &known.IDs, &e.ids, &e.lines)
+	known.Name = w.file.Name
 	if err == nil && known.Known {
-		known.Name = w.file.Name
 		w.result = known
 		return e, errDiscard
 	}
-	e.carriers = slices.Collect(maps.Keys(known.IDs))
+	e.file, e.carriers = known, slices.Collect(maps.Keys(known.IDs))
 	return e, err
 }
 
@@ -59,6 +66,13 @@ func (w *writer) publish(ctx context.Context, tx pgx.Tx, reading ingest.Reading,
 	earlier, err := w.findEarlier(ctx, tx)
 	if err != nil {
 		return err
+	}
+	// The earlier reading knew the encoding, because a person named it or because an earlier release assumed it.
+	if reading.Undecoded && earlier.decodedAll() {
+		w.result = earlier.file
+		w.result.Known, w.result.NeedsEncoding = true, true
+		w.result.Notes = append(w.result.Notes, "the file keeps its earlier reading, because its text cannot be decoded now: name its encoding to read it again")
+		return errDiscard
 	}
 	w.result = File{Reading: reading, IDs: w.ids, EarlierCarriers: earlier.carriers}
 	r, fault := &w.result, reading.Refused

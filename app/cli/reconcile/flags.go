@@ -38,6 +38,7 @@ type runCommand struct {
 	Columns     string `placeholder:"FILE" help:"A column map for any other layout. See docs/finance/invoice-formats.md."`
 	DateOrder   string `placeholder:"ORDER" help:"day-first or month-first, for files whose dates are ambiguous."`
 	DecimalMark string `placeholder:"MARK" help:"point or comma, for files whose amounts are ambiguous."`
+	Encoding    string `placeholder:"NAME" help:"The encoding of files without a byte order mark, such as windows-1252. Default: UTF-8."`
 	Account     string `placeholder:"NUMBER" help:"The account of files that have no account column."`
 
 	Audit    audit.Flags   `embed:""`
@@ -73,7 +74,8 @@ func (c *runCommand) plan(given func(flag string) bool) (p books.Run, err error)
 	wrong.add("--as-of", err)
 	p.Settings = c.settings(&wrong, p.Request.AsOf, given)
 	p.Options = ingest.Options{
-		Format: c.Format, Carrier: c.Carrier, Options: sheet.Options{DateOrder: c.DateOrder, DecimalMark: c.DecimalMark, Account: c.Account},
+		Format: c.Format, Carrier: c.Carrier,
+		Options: sheet.Options{DateOrder: c.DateOrder, DecimalMark: c.DecimalMark, Account: c.Account, Encoding: c.Encoding},
 	}
 	p.Options.Map, err = ingest.LoadMap(c.Columns)
 	wrong.add("--columns", err)

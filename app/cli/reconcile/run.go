@@ -25,7 +25,7 @@ import (
 	"waybill/reconcile/store"
 )
 
-const readingOptions = "To read a file differently, use --date-order, --decimal-mark, --account or --columns."
+const readingOptions = "To read a file differently, use --date-order, --decimal-mark, --encoding, --account or --columns."
 
 // Run ingests the files and then evaluates.
 func (c *runCommand) Run(p *command.Process, k *kong.Context, x *exit) error {

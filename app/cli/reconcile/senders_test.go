@@ -1,0 +1,65 @@
+package reconcile
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+	"golang.org/x/text/encoding/htmlindex"
+)
+
+// withParcels returns a bundle with labels of one price, whose tracking numbers count from 771200000001.
+func withParcels(t *testing.T, carrier string, labels int, cents int64, currency string) *bundle {
+	t.Helper()
+	b := setup(t)
+	for n := 1; n <= labels; n++ {
+		b.buy(label{n: n, cents: cents, tracking: parcel(n), account: "620011223"})
+	}
+	b.exec(`UPDATE labels SET carrier = $1, currency = $2`, carrier, currency)
+	b.exec(`UPDATE label_intents SET carrier = $1`, carrier)
+	return b
+}
+
+func parcel(n int) string { return fmt.Sprint(771200000000 + n) }
+
+// upsRow prints a row of Billing Data for invoice 81. codes has the category, the detail and the class.
+func upsRow(total, number, codes, name, amount string) string {
+	fields, c := make([]string, 53), strings.Fields(codes)
+	for at, value := range map[int]string{
+		1: "2.1", 3: "620011223", 4: "US", 5: "2015-03-09", 6: "81", 10: "USD", 11: total, 12: "2015-03-02",
+		21: number, 35: c[0], 36: c[1], 44: c[2], 46: name, 53: amount,
+	} {
+		fields[at-1] = value
+	}
+	return strings.Join(fields, ",") + "\n"
+}
+
+// fedexIntl prints invoice 81 in EUR from rows of "number,total,name,amount,name,amount".
+func fedexIntl(invoiceType, total string, rows ...string) string {
+	text := "Invoice Type,Bill to Account Number,FedEx Invoice Number,Invoice Date,Bill to Currency,Original Amount Due,Ship Date," +
+		"Air Waybill Number,Air Waybill Total Amount" + strings.Repeat(",Air Waybill Charge Label,Air Waybill Charge Amount", 2) + "\n"
+	for _, row := range rows {
+		text += invoiceType + ",620011223,81,2015-03-09,EUR," + total + ",2015-03-02," + row + "\n"
+	}
+	return text
+}
+
+func encoded(t *testing.T, name, text string) string {
+	t.Helper()
+	e, err := htmlindex.Get(name)
+	require.NoError(t, err)
+	text, err = e.NewEncoder().String(text)
+	require.NoError(t, err)
+	return text
+}
+
+// storedLines sums the lines of the current readings as "kind amount currency".
+func (b *bundle) storedLines() (sums string) {
+	b.t.Helper()
+	require.NoError(b.t, b.pool.QueryRow(b.t.Context(), `
+		SELECT coalesce(string_agg(concat_ws(' ', kind, cents, currency), ', ' ORDER BY kind, currency), '') FROM (
+			SELECT kind, currency, sum(l.cents) AS cents FROM invoice_lines l JOIN invoices USING (invoice_id) WHERE NOT superseded GROUP BY 1, 2
+		) AS s`).Scan(&sums))
+	return sums
+}
