@@ -93,7 +93,8 @@ func (Express) Read(r io.Reader, sink invoice.Sink) error {
 	}
 	rows.LearnMoney(c.amounts()...)
 	rows.LearnDays(c.invoiceDate, c.shipmentDate)
-	b := book{columns: c, bills: map[billKey]*bill{}}
+	b := book{columns: c, bills: map[billKey]*bill{}, credits: map[string]creditSign{}}
+	rows.Learn(b.learnSign)
 	if err := rows.Each(sink, b.read); err != nil {
 		return err
 	}
@@ -127,6 +128,8 @@ type book struct {
 	columns
 	bills map[billKey]*bill
 	order []*bill
+	// credits has the credit notes by number.
+	credits map[string]creditSign
 }
 
 // read takes a row for the total of an invoice or for the charges of a shipment.
@@ -150,19 +153,17 @@ func (b *book) read(r *sheet.Row, lines []invoice.Line) []invoice.Line {
 	if line.OriginalInvoiceNo == line.InvoiceNo {
 		line.OriginalInvoiceNo = ""
 	}
+	if b.isUnsignedCredit(line.InvoiceNo) {
+		r.ReadAsCredit()
+	}
 	total := r.NeedMoney(b.total, line.Amount.Currency)
-	line.Correction = isCreditNote(r.Text(b.invoiceType))
+	line.Correction = b.isCreditNote(r)
 	key := billKey{line.Account, line.InvoiceNo, line.Amount.Currency}
 	if kind == "I" {
 		b.open(r, key, line, total.Cents)
 		return lines
 	}
 	return append(lines, b.shipment(r, key, line, total)...)
-}
-
-// isCreditNote knows the types of invoices that give back.
-func isCreditNote(invoiceType string) bool {
-	return strings.HasPrefix(strings.ToUpper(invoiceType), "CN") || strings.Contains(strings.ToLower(invoiceType), "credit")
 }
 
 // open notes an invoice's total.

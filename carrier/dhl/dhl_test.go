@@ -1,6 +1,7 @@
 package dhl_test
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -99,4 +100,38 @@ func TestRefusesAFile(t *testing.T) {
 func FuzzExpress(f *testing.F) {
 	testfile.Seed(f, "testdata/*.csv")
 	f.Fuzz(func(t *testing.T, file []byte) { invoicetest.Check(t, dhl.Express{}, file) })
+}
+
+const shortHeader = "Invoice Number,Invoice Date,Billing Account,Currency,Total Tax,Invoice Type,Line Type,Shipment Number," +
+	"Total amount (incl. VAT),Weight Charge,XC1 Code,XC1 Name,XC1 Charge\n"
+
+// readShort reads rows of "line type,shipment,total,weight charge,code,name,charge", and returns "kind amount/stated total" for each line.
+func readShort(t *testing.T, invoiceType string, rows ...string) string {
+	t.Helper()
+	file := shortHeader
+	for _, row := range rows {
+		file += "C1,2026-03-09,1,USD,0.00," + invoiceType + "," + row + "\n"
+	}
+	k := invoicetest.Read(t, dhl.Express{}, file)
+	require.Empty(t, k.Rejects)
+	var lines []string
+	for _, l := range k.Lines {
+		lines = append(lines, fmt.Sprintf("%s %d/%d", l.Kind, l.Amount.Cents, l.StatedCents))
+	}
+	return strings.Join(lines, ", ")
+}
+
+func TestACreditNoteGivesMoneyBack(t *testing.T) {
+	t.Parallel()
+	for name, tt := range map[string]struct{ invoiceType, rows, want string }{
+		"Unsigned":           {"Credit Note", "I,,12,,,, S,T1,12,12,,,", "freight -1200/-1200"},
+		"UnsignedWithAFee":   {"CN INB", "I,,9,,,, S,T1,12,12,,, S,T2,-3,-3,,,", "freight -1200/-900, freight 300/-900"},
+		"UnsignedNoTotal":    {"CN LOB", "S,T1,12,12,,,", "freight -1200/0"},
+		"SignedWithAFee":     {"Credit Note", "I,,-9,,,, S,T1,3,3,,, S,T2,-12,-12,,,", "freight 300/-900, freight -1200/-900"},
+		"SignedNoTotal":      {"Credit Note", "S,T1,3,3,,, S,T2,-12,-12,,,", "freight 300/0, freight -1200/0"},
+		"Rebilled":           {"Credit Note", "I,,0.00,,,, S,T1,3,3,,, S,T2,-3,-3,,,", "freight 300/0, freight -300/0"},
+		"PaidWithCreditCard": {"Credit Card Invoice", "I,,12,,,, S,T1,12,12,,,", "freight 1200/1200"},
+	} {
+		require.Equal(t, tt.want, readShort(t, tt.invoiceType, strings.Fields(tt.rows)...), name)
+	}
 }

@@ -58,7 +58,7 @@ func (BillingOnlineIntl) Read(r io.Reader, sink invoice.Sink) error {
 type billing struct {
 	dateOrder string
 
-	account, invoiceNo, invoiceDate, dueDate, currency, total, prefix, trackingNo, net, transportation,
+	account, invoiceNo, invoiceType, invoiceDate, dueDate, currency, total, prefix, trackingNo, net, transportation,
 	service, ground, shipDate, master, piece, crossRef, crossRefPrefix sheet.Col
 	references []sheet.Col
 	pairs      []sheet.Pair
@@ -118,7 +118,7 @@ func readBilling(r io.Reader, sink invoice.Sink, columns func(*sheet.Header) bil
 		return err
 	}
 	b := columns(h)
-	b.dueDate = h.DueDate("Due Date")
+	b.dueDate, b.invoiceType = h.DueDate("Due Date"), h.Optional("Invoice Type")
 	if err := h.Check(); err != nil {
 		return err
 	}
@@ -147,6 +147,10 @@ func (b billing) read(r *sheet.Row, lines []invoice.Line) []invoice.Line {
 	currency := "USD"
 	if b.currency.Present() {
 		currency = r.Currency(b.currency)
+	}
+	// A row with a minus sign stays a credit. If the other rows are inverted, the totals then contradict, and need review.
+	if invoice.IsCreditNote(r.Text(b.invoiceType)) && r.Money(b.total, currency).Cents > 0 && !r.HasMinus(b.net) {
+		r.ReadAsCredit()
 	}
 	base := invoice.Line{
 		Carrier:          invoiceCarrier,

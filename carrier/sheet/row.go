@@ -28,6 +28,7 @@ type Row struct {
 	cells     []string
 	file      *Rows
 	complaint *invoice.Rejection
+	inverted  bool
 }
 
 // Complain rejects the row, unless it is already rejected. The advice must not quote the row's content.
@@ -262,5 +263,20 @@ func (r *Row) money(c Col, value, currency string) carrier.Money {
 	case err != nil:
 		r.Complain(invoice.FieldUnreadable, c.name, quote(c, value)+": "+err.Error())
 	}
+	if r.inverted {
+		cents = -cents
+	}
 	return carrier.Money{Cents: cents, Currency: currency}
+}
+
+// HasMinus reports whether an amount is printed as negative. Unlike [Row.Money], it also works in the first pass.
+func (r *Row) HasMinus(c Col) bool {
+	number, _ := splitAmount(strings.TrimSpace(r.raw(c)))
+	return strings.HasPrefix(number, "-")
+}
+
+// ReadAsCredit inverts every amount that is read from now on, for a row of a credit note that is printed like a bill.
+func (r *Row) ReadAsCredit() {
+	r.inverted = true
+	r.file.Note("a credit note is printed without minus signs, so its amounts were inverted")
 }

@@ -41,7 +41,7 @@ type Options struct {
 
 // readerVersion must be raised when a change makes any file read differently. Stored files are then
 // read again the next time they are seen.
-const readerVersion = 5
+const readerVersion = 6
 
 // Validate checks the options.
 func (o Options) Validate() error {

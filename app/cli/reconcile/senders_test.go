@@ -63,3 +63,30 @@ func (b *bundle) storedLines() (sums string) {
 		) AS s`).Scan(&sums))
 	return sums
 }
+
+func TestACreditNoteWithoutMinusSignsIsDeducted(t *testing.T) {
+	t.Parallel()
+	const dhl = `Line Type,Invoice Number,Invoice Type,Invoice Date,Billing Account,Shipment Number,Currency,Total amount (incl. VAT),Total Tax,Weight Charge
+I,R1,Invoice,2015-03-04,620011223,,EUR,100.00,0.00,
+S,R1,Invoice,2015-03-04,620011223,771200000001,EUR,100.00,0.00,100.00
+I,C1,Credit Note,2015-03-09,620011223,,EUR,12.00,0.00,
+S,C1,Credit Note,2015-03-09,620011223,771200000001,EUR,12.00,0.00,12.00
+`
+	bill := strings.ReplaceAll(fedexIntl("Invoice", "100.00", parcel(1)+",100.00,Freight,100.00,,"), ",81,", ",80,")
+	for name, files := range map[string][]string{
+		"dhl":          {dhl},
+		"fedex":        {bill, fedexIntl("Credit Memo", "12.00", parcel(1)+",12.00,Freight,12.00,,")},
+		"fedex signed": {bill, fedexIntl("Credit Memo", "-12.00", parcel(1)+",-12.00,Freight,-12.00,,")},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			carrier, _, _ := strings.Cut(name, " ")
+			b := withParcels(t, carrier, 1, 10000, "EUR")
+			for i, content := range files {
+				b.file(fmt.Sprint(i, ".csv"), content)
+			}
+			b.nightly(b.nightlyConfig(""), 10)
+			require.Equal(t, "88.00 0.00", b.payAndHold(10, carrier))
+		})
+	}
+}
