@@ -36,6 +36,7 @@ func (b *book) shipment(r *sheet.Row, key billKey, base invoice.Line, total carr
 		s.add(extraKind(code, name), "xc-"+code[:min(len(code), 16)], name, x.net(r, key.currency))
 	}
 	s.add(invoice.Tax, "tax", "Tax", r.Money(b.tax, key.currency))
+	invoice.MarkBrokerage(s.lines, r.Text(b.invoiceType))
 	s.balance(total)
 	of.shipments++
 	switch {

@@ -215,6 +215,7 @@ func (b billing) breakDown(r *sheet.Row, base invoice.Line, net carrier.Money) [
 			sum += transportation.Cents
 		}
 	}
+	invoice.MarkBrokerage(lines, r.Text(b.invoiceType))
 	switch rest := (carrier.Money{Cents: net.Cents - sum, Currency: net.Currency}); {
 	case len(lines) == 0:
 		return append(lines, chargeLine("Transportation Charge", rest))

@@ -42,7 +42,7 @@ var chargeNames = invoice.NewChargeTable(map[invoice.Kind]string{
 	invoice.ServiceCredit:     "Money Back Guarantee, Money Back Guarantee Refund, Money Back Guarantee Credit, Service Guarantee",
 	invoice.VoidCredit:        "Void, Void Credit, Voided Shipment",
 	invoice.Chargeback:        "Rebill, Rebill Fee, Payor Rebill, Chargeback",
-	invoice.Brokerage:         "Entry Fee",
+	invoice.Brokerage:         "Entry Fee, Customs Entry Fee, Additional Entry Line Items Fee",
 	invoice.InvoiceLevel: `Late Fee, Late Payment Fee, Pickup Fee, Weekly Pickup, Weekly Pickup Fee, Weekly Service Charge,
 		Weekly Service Chg, Regularly Scheduled Pickup Mon-Fri`,
 })

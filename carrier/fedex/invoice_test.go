@@ -147,3 +147,24 @@ func TestAShortNumberWithoutTransportationIsAnAccountFee(t *testing.T) {
 		require.Equal(t, want, strings.Join(lines, " "), row)
 	}
 }
+
+func TestAnUnknownFeeOnABillForDutyIsBrokerage(t *testing.T) {
+	t.Parallel()
+	for row, want := range map[string]string{
+		"Invoice,0,9.00,Customs Duty,6.00,US Inbound Processing Fee,3.00": "duty brokerage",
+		"Invoice,0,9.00,Original VAT,6.00,Customs Entry Fee,3.00":         "duty brokerage",
+		"Invoice,6.00,9.00,Customs Entry Fee,3.00,,":                      "brokerage freight",
+		"Duty/Tax,0,3.00,US Inbound Processing Fee,3.00,,":                "brokerage",
+		"Invoice,0,9.00,Customs Duty,6.00,,":                              "duty unknown",
+		"Invoice,0,3.00,US Inbound Processing Fee,3.00,,":                 "unknown",
+		"Invoice,6.00,9.00,US Inbound Processing Fee,3.00,,":              "unknown freight",
+	} {
+		invoiceType, amounts, _ := strings.Cut(row, ",")
+		file := "Invoice Type," + billingHeader + invoiceType + ",1,20260328,7,9.00,770000000001," + amounts + "\n"
+		var kinds []string
+		for _, l := range invoicetest.Read(t, fedex.BillingOnline{}, file).Lines {
+			kinds = append(kinds, string(l.Kind))
+		}
+		require.Equal(t, want, strings.Join(kinds, " "), row)
+	}
+}

@@ -109,3 +109,19 @@ func chargeWords(name string) []string {
 	}
 	return strings.Fields(phrases.Replace(text.String() + " "))
 }
+
+// MarkBrokerage makes [Brokerage] of the unknown charges among one parcel's lines, if those lines bill customs and no freight.
+// Beside freight, an unknown charge may be a surcharge that the quote includes, as FedEx's "US Inbound Processing Fee" is.
+func MarkBrokerage(lines []Line, invoiceType string) {
+	has := func(kinds ...Kind) bool {
+		return slices.ContainsFunc(lines, func(l Line) bool { return l.Amount.Cents != 0 && slices.Contains(kinds, l.Kind) })
+	}
+	if !has(Unknown) || has(Freight) || !has(Duty, Brokerage) && TaxKind(invoiceType) != Duty {
+		return
+	}
+	for i, l := range lines {
+		if l.Kind == Unknown && l.Text != "" && l.TrackingNo != "" {
+			lines[i].Kind = Brokerage
+		}
+	}
+}

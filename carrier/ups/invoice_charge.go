@@ -25,6 +25,10 @@ var chargeClasses = map[string]invoice.Kind{
 	"TAX": invoice.Tax, "GOV": invoice.Duty, "BRK": invoice.Brokerage,
 }
 
+// sectionKinds give their meaning to all rows of a section, whatever their names. They are listed by detail code.
+// OCG has on-call pickups, with their fuel and surcharges.
+var sectionKinds = map[string]invoice.Kind{"GSR": invoice.ServiceCredit, "OCG": invoice.InvoiceLevel}
+
 // chargeNames refine the class. UPS appends the service to these names.
 var chargeNames = invoice.NewChargeTable(map[invoice.Kind]string{
 	invoice.Freight:           "Not Previously Billed",
@@ -62,10 +66,7 @@ func (names nameKinds) of(name string) nameKind {
 
 // sort sets the kind of a line.
 func (c charge) sort(line *invoice.Line, name nameKind) {
-	named := name.listed
-	if c.detail == "GSR" {
-		named = invoice.ServiceCredit
-	}
+	named := cmp.Or(sectionKinds[c.detail], name.listed)
 	if named == invoice.InvoiceLevel || c.category == "MIS" && c.detail == "SVCH" {
 		dropFeeNumber(line)
 	}

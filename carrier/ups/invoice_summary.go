@@ -17,7 +17,7 @@ var summarySections = invoice.NewChargeTable(map[invoice.Kind]string{
 	invoice.VoidCredit:        "Void Credits, Voids",
 	invoice.ServiceCredit:     "Guaranteed Service Refunds",
 	invoice.Chargeback:        "Chargebacks",
-	invoice.InvoiceLevel:      "Service Charges, Fees",
+	invoice.InvoiceLevel:      "Service Charges, Fees, On-Call Pickup, On-Call Pickup Requests",
 })
 
 // summaryColumns are the columns of the summary CSV, which has one row per shipment or correction.

@@ -83,6 +83,9 @@ func TestAnAccountFeeHasNoParcel(t *testing.T) {
 	for _, fee := range []map[int]string{
 		{21: "606100001", 35: "MIS", 36: "SVCH", 46: "Service Charge"},
 		{21: "29A1B2C3D4E", 35: "ADJ", 36: "OCG", 46: "Same Day Pickup - Alternate Address - Web Request"},
+		{21: "29A1B2C3D4E", 35: "ADJ", 36: "OCG", 44: "FSC", 46: "Fuel Surcharge"},
+		{14: "29A1B2C3D4E", 21: "", 35: "ADJ", 36: "OCG", 44: "ACC", 46: "Residential Surcharge"},
+		{21: "29A1B2C3D4E", 35: "ADJ", 36: "OCG", 44: "ACC", 46: "Saturday Pickup"},
 		{21: "", 35: "SHP", 36: "IMP", 44: "ACC", 46: "Late Payment Fee"},
 	} {
 		l := invoicetest.Read(t, ups.BillingData{}, row(fee)).Lines[0]

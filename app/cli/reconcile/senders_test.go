@@ -90,3 +90,13 @@ S,C1,Credit Note,2015-03-09,620011223,771200000001,EUR,12.00,0.00,12.00
 		})
 	}
 }
+
+func TestAPickupsSurchargesAreAccountFees(t *testing.T) {
+	t.Parallel()
+	b := withParcels(t, "ups", 1, 645, "USD")
+	first := upsRow("35.40", "29Z00000AB1", "ADJ OCG FRT", "Same Day Pickup - Web Request", "14.75") +
+		upsRow("35.40", "29Z00000AB1", "ADJ OCG FSC", "Fuel Surcharge", "2.95")
+	b.file("a.csv", first+strings.NewReplacer("AB1", "AB2", "2015-03-02", "2015-03-03").Replace(first))
+	require.Equal(t, exitClean, b.nightly(b.nightlyConfig(""), 10).status, b.toReview())
+	require.Equal(t, "35.40 0.00", b.payAndHold(10, "ups"))
+}
