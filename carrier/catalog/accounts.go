@@ -9,6 +9,8 @@ import (
 // Account identifies a carrier entry.
 type Account struct {
 	Name, Kind, Number string
+	// Currency is empty if the entry lacks one that it needs.
+	Currency string
 	// Resold is the carrier that an EasyPost entry buys from.
 	Resold string
 }
@@ -35,5 +37,5 @@ func (c *Catalog) Account(name string) Account { return c.carriers[name].entry.a
 
 func (e entry) account() Account {
 	resold, _ := e.Options["carrier"].(string)
-	return Account{Name: e.Name, Kind: e.Kind, Number: e.Account, Resold: resold}
+	return Account{Name: e.Name, Kind: e.Kind, Number: e.Account, Currency: e.Currency, Resold: resold}
 }

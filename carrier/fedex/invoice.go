@@ -144,14 +144,6 @@ func (b billing) amounts() []sheet.Col {
 
 // read makes the lines of a row: one for each charge, which add up to the row's net amount.
 func (b billing) read(r *sheet.Row, lines []invoice.Line) []invoice.Line {
-	currency := "USD"
-	if b.currency.Present() {
-		currency = r.Currency(b.currency)
-	}
-	// A row with a minus sign stays a credit. If the other rows are inverted, the totals then contradict, and need review.
-	if invoice.IsCreditNote(r.Text(b.invoiceType)) && r.Money(b.total, currency).Cents > 0 && !r.HasMinus(b.net) {
-		r.ReadAsCredit()
-	}
 	base := invoice.Line{
 		Carrier:          invoiceCarrier,
 		Account:          r.NeedID(b.account),
@@ -161,8 +153,13 @@ func (b billing) read(r *sheet.Row, lines []invoice.Line) []invoice.Line {
 		MasterTrackingNo: r.ID(b.master),
 		Reference:        r.OurReference(b.references...),
 		ShipDate:         r.Date(b.shipDate),
-		StatedCents:      r.NeedMoney(b.total, currency).Cents,
 	}
+	currency := r.CurrencyOr(b.currency, base)
+	// A row with a minus sign stays a credit. If the other rows are inverted, the totals then contradict, and need review.
+	if invoice.IsCreditNote(r.Text(b.invoiceType)) && r.Money(b.total, currency).Cents > 0 && !r.HasMinus(b.net) {
+		r.ReadAsCredit()
+	}
+	base.StatedCents = r.NeedMoney(b.total, currency).Cents
 	base.DueDate = r.DueDate(b.dueDate, base.InvoiceDate)
 	if other := r.ID(b.crossRefPrefix) + r.ID(b.crossRef); other != base.TrackingNo {
 		base.OriginalTrackingNo = other

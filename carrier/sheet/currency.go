@@ -7,6 +7,8 @@ import (
 	"strings"
 
 	"golang.org/x/text/currency"
+
+	"waybill/carrier/invoice"
 )
 
 var (
@@ -51,4 +53,19 @@ func (s *Rows) allowsSign(sign, code string) bool {
 	}
 	unit, err := currency.ParseISO(code)
 	return sign == code || err == nil && (sign == fmt.Sprint(currency.NarrowSymbol(unit)) || sign == fmt.Sprint(currency.Symbol(unit)))
+}
+
+// CurrencyOr returns the currency in a column or, if the file lacks that column, the currency of the line's account. The line
+// must have its carrier, account and invoice number.
+func (r *Row) CurrencyOr(c Col, l invoice.Line) string {
+	if c.Present() {
+		return r.Currency(c)
+	}
+	if of := r.file.table.CurrencyOf; of != nil {
+		if code := of(l); code != "" {
+			return code
+		}
+	}
+	r.file.Note("the file names no currency, and its account has neither a currency nor a label, so USD was assumed")
+	return "USD"
 }

@@ -59,6 +59,8 @@ type Table struct {
 	Workbook bool
 	// EncodingIsSettable is true if the user can set [Options.Encoding], so that advice may suggest it.
 	EncodingIsSettable bool
+	// CurrencyOf, if set, returns the currency in which a line's account is billed, or "" if that is unknown.
+	CurrencyOf func(invoice.Line) string
 
 	// Accepted counts the rows read. Skipped counts title, total, note and repeated header rows.
 	Accepted, Skipped int64

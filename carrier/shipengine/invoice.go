@@ -41,11 +41,13 @@ func (Adjustments) Read(r io.Reader, sink invoice.Sink) error {
 		if kind == invoice.Unknown {
 			kind = invoice.Adjustment
 		}
-		return append(lines, invoice.Line{
+		line := invoice.Line{
 			Carrier: "shipengine", Account: "shipengine", InvoiceNo: "adjustments-" + day.String(), InvoiceDate: day,
 			LineNo: cmp.Or(row.ID(adjustment), row.NeedID(id)), Kind: kind, Correction: kind == invoice.Adjustment,
 			TrackingNo: row.NeedID(tracking), Text: "adjustment " + row.Words(reason),
-			Amount: row.NeedMoney(amount, "USD"), Unstated: true, Origin: invoice.Feed,
-		})
+			Unstated: true, Origin: invoice.Feed,
+		}
+		line.Amount = row.NeedMoney(amount, row.CurrencyOr(sheet.Col{}, line))
+		return append(lines, line)
 	})
 }

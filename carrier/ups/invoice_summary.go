@@ -1,7 +1,6 @@
 package ups
 
 import (
-	"cmp"
 	"strings"
 
 	"waybill/carrier/invoice"
@@ -44,7 +43,7 @@ func readSummary(rows *sheet.Rows, sink invoice.Sink) error {
 		date:       h.Need("Invoice Date"),
 		dueDate:    h.DueDate("Invoice Due Date"),
 		due:        h.Optional("Amount Due"),
-		currency:   cmp.Or(h.Optional("Invoice Currency Code", "Currency"), sheet.Constant("Currency", "USD")),
+		currency:   h.Optional("Invoice Currency Code", "Currency"),
 		tracking:   h.Need("Tracking Number"),
 		pickup:     h.Optional("Pickup Date"),
 		charge:     h.Need("Billed Charge"),
@@ -68,7 +67,7 @@ func (c summaryColumns) read(r *sheet.Row, lines []invoice.Line) []invoice.Line 
 	if c.repeatsTotal(r) {
 		return lines
 	}
-	currency, due := r.Currency(c.currency), c.due
+	due := c.due
 	if r.Text(due) == "" {
 		due = sheet.Constant("Amount Due", c.totals.of(r.ID(c.number)).due)
 	}
@@ -81,10 +80,10 @@ func (c summaryColumns) read(r *sheet.Row, lines []invoice.Line) []invoice.Line 
 		Reference:   r.OurReference(c.references...),
 		ShipDate:    r.Date(c.pickup),
 		Text:        r.Words(c.section),
-		Amount:      r.Money(c.charge, currency),
-		StatedCents: r.Money(due, currency).Cents,
 		Unstated:    r.Text(due) == "",
 	}
+	currency := r.CurrencyOr(c.currency, line)
+	line.Amount, line.StatedCents = r.Money(c.charge, currency), r.Money(due, currency).Cents
 	line.DueDate = r.DueDate(c.dueDate, line.InvoiceDate)
 	if c.isTotal(r) {
 		// No charge carries this total. A line of 0 keeps it, so that the invoice is reported as not adding up.

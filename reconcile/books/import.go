@@ -14,11 +14,11 @@ import (
 
 // ImportOptions completes the options for reading a file with the accounts that the database knows.
 func (b Books) ImportOptions(ctx context.Context, o ingest.Options) (ingest.Options, error) {
-	o, err := store.New(b.DB).WithFilings(ctx, o, "")
+	o, err := withAccounts(ctx, store.New(b.DB), o)
 	if err != nil {
 		return o, err
 	}
-	return withAccounts(ctx, store.New(b.DB), o)
+	return store.New(b.DB).ReadingOptions(ctx, o, "")
 }
 
 func withAccounts(ctx context.Context, s *store.Store, o ingest.Options) (ingest.Options, error) {

@@ -32,6 +32,8 @@ type Options struct {
 	// Filings say where invoices are already stored, in order of preference. Skipped names the entries that are not reconciled.
 	Filings []Filing `json:"-"`
 	Skipped []string `json:"-"`
+	// Currencies apply to a file that names none.
+	Currencies Currencies `json:"-"`
 
 	// Recall, if set, supplies the maps of files with remembered headings. See [Options.For].
 	Recall Recall `json:"-"`
@@ -115,12 +117,15 @@ type reader struct {
 	emit    func(int, invoice.Line) error
 	sheet   int
 
-	// last is the previous line as the file has it; entry and account are where it was routed.
-	last           invoice.Line
+	// lastRow is the row of the previous line.
+	lastRow int
+	// named is the carrier and the account that the file last named. entry and account are where they were routed.
+	named          [2]string
 	entry, account string
 }
 
 func (r *reader) readTable(t *sheet.Table) error {
+	t.CurrencyOf = r.currencyOf
 	defer func() { r.Undecoded = r.Undecoded || t.Undecoded }()
 	if m := r.options.Map; m != nil {
 		t.DateOrder, t.DecimalMark = cmp.Or(t.DateOrder, m.Options().DateOrder), cmp.Or(t.DecimalMark, m.Decimals)
@@ -168,21 +173,28 @@ func (r *reader) readWorkbook(ctx context.Context, f *File) error {
 	return nil
 }
 
-// Line implements [invoice.Sink].
-func (r *reader) Line(l invoice.Line) error {
-	if l.Carrier != r.last.Carrier || l.Account != r.last.Account {
+// route returns the entry and the account under which a line is stored.
+func (r *reader) route(l invoice.Line) (entry, account string) {
+	if named := [2]string{l.Carrier, l.Account}; named != r.named {
+		r.named = named
 		r.entry, r.account = r.options.route(l.Carrier, l.Account, r.Format != neutral.Name)
 	}
-	newRow := l.Source.Row != r.last.Source.Row
-	r.last = l
-	if r.options.Carrier != "" && r.entry != r.options.Carrier {
+	return r.entry, r.account
+}
+
+// Line implements [invoice.Sink].
+func (r *reader) Line(l invoice.Line) error {
+	l.Carrier, l.Account = r.route(l)
+	newRow := l.Source.Row != r.lastRow
+	r.lastRow = l.Source.Row
+	if r.options.Carrier != "" && l.Carrier != r.options.Carrier {
 		if newRow {
 			r.Foreign++
 		}
 		return nil
 	}
 	r.Lines++
-	l.Carrier, l.Account, l.Source.File = r.entry, r.account, r.Name
+	l.Source.File = r.Name
 	return r.emit(r.sheet, l)
 }
 

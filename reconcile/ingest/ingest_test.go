@@ -133,10 +133,10 @@ func TestTheManualsMapTranslatesValuesAndSigns(t *testing.T) {
 func TestRoute(t *testing.T) {
 	t.Parallel()
 	o := Options{Entries: []Entry{
-		{"fedex", "fedex", []string{"1"}},
-		{"europe", "fedex", []string{"002"}},
-		{"brown", "ups", []string{"2"}},
-		{"post", "easypost", []string{"main"}},
+		{Name: "fedex", Kind: "fedex", Accounts: []string{"1"}},
+		{Name: "europe", Kind: "fedex", Accounts: []string{"002"}},
+		{Name: "brown", Kind: "ups", Accounts: []string{"2"}},
+		{Name: "post", Kind: "easypost", Accounts: []string{"main"}},
 	}}
 	for given, want := range map[[2]string]string{
 		{"fedex", "1"}: "fedex 1", {"fedex", "2"}: "europe 2", {"fedex", "9"}: "fedex 9", {"ups", "2"}: "brown 2",

@@ -15,9 +15,11 @@ type Entry struct {
 	// Kind is the adapter, such as "fedex". It is empty if unknown.
 	Kind     string
 	Accounts []string
+	// Currency is the configured one, or empty.
+	Currency string
 }
 
-// LoadEntries reads the names, kinds and accounts in a carriers file. It needs no credentials, and
+// LoadEntries reads the names, kinds, accounts and currencies in a carriers file. It needs no credentials, and
 // returns nothing for an empty path.
 func LoadEntries(path string) ([]Entry, error) {
 	if path == "" {
@@ -26,7 +28,7 @@ func LoadEntries(path string) ([]Entry, error) {
 	listed, err := catalog.Accounts(path)
 	entries := make([]Entry, len(listed))
 	for i, a := range listed {
-		entries[i] = Entry{Name: a.Name, Kind: strings.ToLower(strings.TrimSpace(a.Kind)), Accounts: []string{a.Number}}
+		entries[i] = Entry{Name: a.Name, Kind: strings.ToLower(strings.TrimSpace(a.Kind)), Accounts: []string{a.Number}, Currency: a.Currency}
 	}
 	return entries, err
 }

@@ -25,11 +25,11 @@ type Partners struct {
 // Partners returns an account together with its partners. It needs no configuration, so that every command agrees: the
 // kinds and numbers of accounts come from the labels, the account names, and the options with which files were read.
 func (s *Store) Partners(ctx context.Context, name string) (p Partners, err error) {
-	o, err := s.WithFilings(ctx, ingest.Options{}, "")
+	o, err := s.withFilings(ctx, ingest.Options{}, "")
 	if err != nil {
 		return p, err
 	}
-	rows, _ := s.db.Query(ctx, `SELECT carrier, kind, '{}'::text[] FROM account_names WHERE latest`)
+	rows, _ := s.db.Query(ctx, `SELECT carrier, kind, '{}'::text[], '' FROM account_names WHERE latest`)
 	known, err := pgx.CollectRows(rows, pgx.RowToStructByPos[ingest.Entry])
 	rows, _ = s.db.Query(ctx, `SELECT options FROM invoice_files WHERE NOT superseded GROUP BY 1 ORDER BY max(file_id) DESC`)
 	readings, readErr := pgx.CollectRows(rows, pgx.RowTo[string])
@@ -56,9 +56,9 @@ func (s *Store) Partners(ctx context.Context, name string) (p Partners, err erro
 	return p, nil
 }
 
-// WithFilings adds where invoices are already stored to the options, oldest first. The filings of the file with the given hash
+// withFilings adds where invoices are already stored to the options, oldest first. The filings of the file with the given hash
 // come before all others, so that reading a file again does not move it away from its payments and decisions.
-func (s *Store) WithFilings(ctx context.Context, o ingest.Options, sha256 string) (_ ingest.Options, err error) {
+func (s *Store) withFilings(ctx context.Context, o ingest.Options, sha256 string) (_ ingest.Options, err error) {
 	rows, _ := s.db.Query(ctx, `
 		SELECT i.carrier, coalesce(f.format, ''), i.account, bool_or($1 <> '' AND f.sha256 = $1 AND (
 			(SELECT sum(cents) <> 0 FROM invoice_payments p WHERE (p.carrier, reconcile_key(p.invoice_no)) = (i.carrier, reconcile_key(i.invoice_no)))

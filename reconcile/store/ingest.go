@@ -79,7 +79,7 @@ func (s *Store) Ingest(ctx context.Context, in Ingestion) ([]File, error) {
 		if w.Options, err = in.Options.For(ctx, f); err != nil {
 			return err
 		}
-		if w.Options, err = s.WithFilings(ctx, w.Options, f.SHA256); err != nil {
+		if w.Options, err = s.ReadingOptions(ctx, w.Options, f.SHA256); err != nil {
 			return err
 		}
 		if err := w.store(ctx, s.db); err != nil {

@@ -18,11 +18,11 @@ import (
 
 // readsAlike is true of a stored reading "f" of reader versions 3 to 5 that the present reader, with the options $3, would only repeat.
 // A reading also stays if its account number has separators, because the ids of its findings depend on that spelling.
-const readsAlike = `regexp_replace(options, '^v[345] ', '') = regexp_replace($3, '^v6 ', '') AND rejected = 0 AND CASE
+const readsAlike = `regexp_replace(options, '^v[345] ', '') = regexp_replace($3, '^v6 |,"Currency":"[A-Z]+"', '', 'g') AND rejected = 0 AND CASE
 	WHEN format IN ('usps-eps', 'easypost-payments') THEN NOT starts_with(options, 'v3 ')
 	WHEN format IN ('ups', 'fedex', 'fedex-intl') THEN NOT starts_with(options, 'v5 ')
 		AND EXISTS (SELECT FROM invoices i WHERE i.file_id = f.file_id AND i.account ~ '[.,]')
-	ELSE format NOT IN ('', 'dhl-express')
+	ELSE format NOT IN ('', 'dhl-express', 'shipengine-adjustments')
 END`
 
 // earlierReadings are the readings that a new one supersedes.

@@ -71,7 +71,7 @@ func (s *Store) withLabelAccounts(ctx context.Context, known []ingest.Entry) ([]
 				SELECT carrier, account FROM labels WHERE (carrier, account) > (f.carrier, f.account) ORDER BY 1, 2 LIMIT 1
 			) AS n
 		)
-		SELECT carrier, '', ARRAY[account] FROM (TABLE found UNION TABLE archived_accounts) AS sold`)
+		SELECT carrier, '', ARRAY[account], '' FROM (TABLE found UNION TABLE archived_accounts) AS sold`)
 	all, err := pgx.AppendRows(known, rows, pgx.RowToStructByPos[ingest.Entry])
 	if err != nil {
 		return nil, fmt.Errorf("listing carrier accounts: %w", err)
@@ -83,7 +83,7 @@ func (s *Store) withLabelAccounts(ctx context.Context, known []ingest.Entry) ([]
 			entries = append(entries, ingest.Entry{Name: e.Name})
 		}
 		last := &entries[len(entries)-1]
-		last.Kind = cmp.Or(last.Kind, e.Kind)
+		last.Kind, last.Currency = cmp.Or(last.Kind, e.Kind), cmp.Or(last.Currency, e.Currency)
 		last.Accounts = slices.Compact(slices.Sorted(slices.Values(append(last.Accounts, e.Accounts...))))
 	}
 	return entries, nil

@@ -7,6 +7,8 @@ import (
 
 	"github.com/stretchr/testify/require"
 	"golang.org/x/text/encoding/htmlindex"
+
+	"waybill/test/testfile"
 )
 
 // withParcels returns a bundle with labels of one price, whose tracking numbers count from 771200000001.
@@ -99,4 +101,43 @@ func TestAPickupsSurchargesAreAccountFees(t *testing.T) {
 	b.file("a.csv", first+strings.NewReplacer("AB1", "AB2", "2015-03-02", "2015-03-03").Replace(first))
 	require.Equal(t, exitClean, b.nightly(b.nightlyConfig(""), 10).status, b.toReview())
 	require.Equal(t, "35.40 0.00", b.payAndHold(10, "ups"))
+}
+
+// filesWithoutCurrency bill one parcel 6.45, by carrier.
+var filesWithoutCurrency = map[string]string{
+	"ups": "Account Number,Invoice Number,Invoice Date,Amount Due,Tracking Number,Billed Charge,Invoice Section\n" +
+		"620011223,81,2015-03-09,6.45,771200000001,6.45,Outbound/Shipping API\n",
+	"fedex": "Bill to Account Number,Invoice Date,Invoice Number,Original Amount Due,Express or Ground Tracking ID,Net Charge Amount," +
+		"Tracking ID Charge Description,Tracking ID Charge Amount\n620011223,2015-03-09,81,6.45,771200000001,$6.45,Freight,6.45\n",
+	"shipengine": "TransactionID,AdjustmentAmount,AdjustmentDate,TrackingNumber\n1,6.45,2015-03-09,771200000001\n",
+}
+
+func TestAFileWithoutACurrencyHasThatOfItsAccount(t *testing.T) {
+	t.Parallel()
+	for carrier, content := range filesWithoutCurrency {
+		t.Run(carrier, func(t *testing.T) {
+			t.Parallel()
+			b := withParcels(t, carrier, 3, 645, "CAD")
+			b.exec(`UPDATE labels SET currency = 'USD' WHERE tracking_no = $1`, parcel(3))
+			b.file("a.csv", content)
+			got := b.nightly(b.nightlyConfig(""), 10)
+			require.Contains(t, b.storedLines(), " 645 CAD", "the currency of most labels")
+			require.True(t, got.status == exitClean || carrier == "shipengine", b.toReview())
+
+			carriers := testfile.Temp(t, "carriers.yaml", "carriers: [{kind: "+carrier+", account: '620011223', currency: MXN}]")
+			b.nightly(b.nightlyConfig("carriers: "+carriers), 11)
+			require.Contains(t, b.storedLines(), " 645 MXN", "the configured currency")
+		})
+	}
+}
+
+func TestAPaidInvoiceKeepsTheCurrencyOfItsPayment(t *testing.T) {
+	t.Parallel()
+	b := withParcels(t, "ups", 1, 645, "USD")
+	b.file("a.csv", filesWithoutCurrency["ups"])
+	b.nightly(b.nightlyConfig(""), 10)
+	b.must("payments", "record", "81", "--amount=6.45", "--date=2015-03-10", "--reference=ACH", "--actor=ann")
+	b.file("b.csv", strings.NewReplacer(",81,", ",82,", parcel(1), parcel(2)).Replace(filesWithoutCurrency["ups"]))
+	b.nightly(b.nightlyConfig("carriers: "+testfile.Temp(t, "carriers.yaml", "carriers: [{kind: ups, account: '620011223', currency: CAD}]")), 11)
+	require.Equal(t, "freight 645 CAD, freight 645 USD", b.storedLines())
 }
