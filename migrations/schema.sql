@@ -849,6 +849,7 @@ CREATE TABLE public.invoice_files (
     reading jsonb,
     id_name text DEFAULT ''::text NOT NULL,
     superseded boolean DEFAULT false NOT NULL,
+    unreported_source text,
     CONSTRAINT invoice_files_sha256_check CHECK ((sha256 ~ '^[0-9a-f]{64}$'::text))
 );
 
@@ -990,6 +991,8 @@ CREATE TABLE public.invoices (
     superseded boolean DEFAULT false NOT NULL,
     due_date date,
     earlier_state text,
+    summary boolean DEFAULT false NOT NULL,
+    parcel_digest bigint DEFAULT 0 NOT NULL,
     CONSTRAINT invoices_currency_check CHECK ((currency ~ '^[A-Z]{3}$'::text))
 );
 
@@ -2057,6 +2060,8 @@ CREATE INDEX invoice_credits_id ON public.invoice_credits USING btree (credit_id
 CREATE INDEX invoice_credits_key ON public.invoice_credits USING btree (carrier, key);
 
 CREATE UNIQUE INDEX invoice_files_current ON public.invoice_files USING btree (sha256, carrier) WHERE (NOT superseded);
+
+CREATE INDEX invoice_files_unreported ON public.invoice_files USING btree (unreported_source) WHERE (unreported_source IS NOT NULL);
 
 CREATE INDEX invoice_lines_label ON public.invoice_lines USING btree (carrier_label_id) WHERE (carrier_label_id <> ''::text);
 

@@ -103,19 +103,3 @@ func (a *audit) postUnknown(l *Label, c *Charge) {
 	}
 	a.questionOrCredit(l, []*Charge{c}, Unknown, f)
 }
-
-// checkSources warns of an adjustment that an undated report and another source both list. They
-// share no transaction id, so only a person can tell whether it is one charge.
-func (a *audit) checkSources(l *Label, entries []*entry) {
-	for _, e := range entries {
-		corrections := e.lines[classCorrection]
-		if sum(corrections).Cents == 0 || corrections[0].Origin != invoice.UndatedFeed {
-			continue
-		}
-		if i := slices.IndexFunc(entries, func(o *entry) bool { return o != e && sum(o.lines[classCorrection]) == sum(corrections) }); i >= 0 {
-			f := aboutLines(MixedSources, Warning, InTwoFeeds, corrections).naming(*l)
-			f.OtherInvoiceNo = entries[i].key.InvoiceNo
-			a.report(f)
-		}
-	}
-}

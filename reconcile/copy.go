@@ -29,11 +29,16 @@ type Copy struct {
 	Due invoice.Date
 	// Reader is the version of the reader that classified its lines.
 	Reader string
+
+	// Summary is [invoice.Line.Summary]. ParcelDigest is the stored [Copy.DigestParcels], or 0 if it is unknown.
+	Summary      bool
+	ParcelDigest int64
+	parcels      parcelSums
 }
 
 // NewCopy returns an empty copy of the invoice that a line belongs to.
 func NewCopy(l invoice.Line) *Copy {
-	return &Copy{Origin: l.Origin, Invoice: Invoice{
+	return &Copy{Origin: l.Origin, Summary: l.Summary, Invoice: Invoice{
 		InvoiceKey: keyOf(l), Date: l.InvoiceDate, StatedCents: l.StatedCents, Unstated: l.Unstated, Digests: []int64{0},
 	}}
 }
@@ -48,6 +53,7 @@ func (c *Copy) Add(l invoice.Line) {
 	} else {
 		c.Lines.add(l.Amount.Cents)
 	}
+	c.parcels.add(l)
 	c.Digests[0] += int64(digest(l)) //nolint:gosec // G115: a hash.
 	if l.Optional {
 		return

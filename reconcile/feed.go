@@ -9,7 +9,8 @@ import (
 
 // WithoutRepeats removes the feed transactions that the group has under more than one day, as happens
 // with exports in different time zones, or under more than one account of a wallet. The largest amount counts, on its
-// earliest day, and under the account of its label. It returns the removed lines, and a finding for each whose amount differs.
+// earliest day, and under the account of its label. It also removes the [debitedAdjustments].
+// It returns the removed lines, and a finding for each whose amount differs.
 func (g Group) WithoutRepeats() (kept Group, repeats []Charge, findings []Finding) {
 	type transaction struct {
 		subject, id, currency string
@@ -40,6 +41,9 @@ func (g Group) WithoutRepeats() (kept Group, repeats []Charge, findings []Findin
 				findings = append(findings, f)
 			}
 		}
+	}
+	for _, c := range debitedAdjustments(slices.DeleteFunc(lines, func(c *Charge) bool { return dropped[c] })) {
+		dropped[c], repeats = true, append(repeats, *c)
 	}
 	if kept = g; len(repeats) > 0 {
 		kept.Charges = nil

@@ -68,7 +68,7 @@ func (r Resolver) Resolve(copies []*Copy) (Resolution, error) {
 		if err != nil {
 			return out, err
 		}
-		r.choose(versions, &out)
+		r.choose(r.withoutSummaries(versions, &out), &out)
 	}
 	return out, nil
 }

@@ -138,6 +138,9 @@ type Line struct {
 	// Optional is true for a line from a column that another copy of the same row may lack. It is not stored.
 	Optional bool
 
+	// Summary is true for a line of a download that adds up a parcel's charges, which another download lists.
+	Summary bool
+
 	// TrackingNo is empty where a line belongs to no label. Carriers use numbers again.
 	TrackingNo string
 

@@ -81,6 +81,7 @@ func (c summaryColumns) read(r *sheet.Row, lines []invoice.Line) []invoice.Line 
 		ShipDate:    r.Date(c.pickup),
 		Text:        r.Words(c.section),
 		Unstated:    r.Text(due) == "",
+		Summary:     true,
 	}
 	currency := r.CurrencyOr(c.currency, line)
 	line.Amount, line.StatedCents = r.Money(c.charge, currency), r.Money(due, currency).Cents

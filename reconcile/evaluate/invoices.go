@@ -35,6 +35,8 @@ func (e *evaluation) resolve(ctx context.Context) (err error) {
 		columns.Read("digests", &c.Digests),
 		columns.Read("content", &c.Content),
 		columns.Read("fingerprint", &c.Fingerprint),
+		columns.Read("summary", &c.Summary),
+		columns.Read("parcel_digest", &c.ParcelDigest),
 		columns.Read("preferred", &c.Preferred),
 		columns.Read("origin", &c.Origin),
 		columns.Read("i.first_as_of", record.Date(&c.Received)),

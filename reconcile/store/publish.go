@@ -137,20 +137,22 @@ const completeCopies = `
 		origin = c.origin, invoice_date = c.invoice_date, due_date = c.due_date, stated_cents = c.stated_cents,
 		lines = c.lines, cents = c.cents, informative_lines = c.informative_lines, informative_cents = c.informative_cents,
 		contradicts = c.contradicts, foots = c.foots, fingerprint = c.fingerprint, digests = ARRAY[c.digest],
+		summary = c.summary, parcel_digest = c.parcel_digest,
 		content = coalesce(o.content, c.digest), preferred = o.preferred IS TRUE,
 		first_as_of = (SELECT first_as_of FROM invoice_files f WHERE f.file_id = i.file_id)
 	FROM unnest(
 		$1::bigint[], $2::text[], $3::text[], $4::text[], $5::text[], $6::text[], $7::date[], $8::date[], $9::bigint[],
-		$10::bigint[], $11::bigint[], $12::bigint[], $13::bigint[], $14::boolean[], $15::boolean[], $16::bigint[], $17::bigint[]
+		$10::bigint[], $11::bigint[], $12::bigint[], $13::bigint[], $14::boolean[], $15::boolean[], $16::bigint[], $17::bigint[],
+		$18::boolean[], $19::bigint[]
 	) AS c (
 		invoice_id, carrier, account, invoice_no, currency, origin, invoice_date, due_date, stated_cents,
-		lines, cents, informative_lines, informative_cents, contradicts, foots, fingerprint, digest
+		lines, cents, informative_lines, informative_cents, contradicts, foots, fingerprint, digest, summary, parcel_digest
 	)
 	-- Postgres never runs a full join as a nested loop, which would be quadratic.
 	FULL JOIN (
 		SELECT carrier, reconcile_key(account) AS account, invoice_no, currency,
 			CASE count(*) WHEN 1 THEN min(content) END AS content, bool_or(preferred) AS preferred
-		FROM invoices WHERE file_id = ANY ($18) AND superseded GROUP BY 1, 2, 3, 4
+		FROM invoices WHERE file_id = ANY ($20) AND superseded GROUP BY 1, 2, 3, 4
 	) AS o ON (o.carrier, o.account, o.invoice_no, o.currency) = (c.carrier, reconcile_key(c.account), c.invoice_no, c.currency)
 	WHERE i.invoice_id = coalesce(c.invoice_id, 0)`
 
@@ -175,6 +177,8 @@ func copyColumns(copies []*reconcile.Copy) []any {
 		columnOf(copies, func(c row) bool { return c.Foots() }),
 		columnOf(copies, func(c row) int64 { return c.Fingerprint }),
 		columnOf(copies, func(c row) int64 { return c.Digests[0] }),
+		columnOf(copies, func(c row) bool { return c.Summary }),
+		columnOf(copies, row.DigestParcels),
 	}
 }
 

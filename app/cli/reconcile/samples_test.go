@@ -120,7 +120,7 @@ func TestSampleFiles(t *testing.T) {
 		{"easypost-default-columns.csv easypost-good.csv", easypostGood + "; column_missing", "lacks the shipment columns"},
 		{
 			"easypost-delta.csv easypost-adjustments-1.csv",
-			"1 lines adjustments 1.50 hold 1.50; " + easypostGood + "; 1 lines adjustments 1.50 hold 1.50; mixed_sources; late_adjustment 1.50; late_adjustment 1.50", "",
+			"0 lines; " + easypostGood + "; 1 lines adjustments 1.50 hold 1.50; late_adjustment 1.50", "",
 		},
 		{"shipengine-wallet.csv --columns wallet-map.yaml", "2 lines matched 15.50; 1 lines adjustments 1.20 hold 1.20; late_adjustment 1.20", ""},
 		{"shipengine-adjustments.csv", "1 lines adjustments 1.20 hold 1.20; never_billed -6.40; late_adjustment 1.20; never_billed -9.10", "account main"},

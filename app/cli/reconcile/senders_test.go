@@ -141,3 +141,74 @@ func TestAPaidInvoiceKeepsTheCurrencyOfItsPayment(t *testing.T) {
 	b.nightly(b.nightlyConfig("carriers: "+testfile.Temp(t, "carriers.yaml", "carriers: [{kind: ups, account: '620011223', currency: CAD}]")), 11)
 	require.Equal(t, "freight 645 CAD, freight 645 USD", b.storedLines())
 }
+
+func TestASummaryYieldsToTheDetailedDownload(t *testing.T) {
+	t.Parallel()
+	data := func(freight, fuel string) (text string) {
+		for n := 1; n <= 3; n++ {
+			text += upsRow("19.35", parcel(n), "SHP ISS FRT", "Ground", freight) + upsRow("19.35", parcel(n), "SHP ISS FSC", "Fuel Surcharge", fuel)
+		}
+		return text
+	}
+	summary := func(incentive string, amounts ...string) string {
+		text := "Account Number,Invoice Number,Invoice Date,Amount Due,Tracking Number,Billed Charge,Incentive Credit,Invoice Section\n"
+		for i, amount := range amounts {
+			text += "620011223,081,2015-03-09,19.35," + parcel(i+1) + "," + amount + "," + incentive + ",Outbound/Shipping API\n"
+		}
+		return text
+	}
+	detailed, same := data("5.45", "1.00"), summary("0", "6.45", "6.45", "6.45")
+	for name, tt := range map[string]struct {
+		first, second string
+		agree         bool
+	}{
+		"DataFirst":         {detailed, same, true},
+		"SummaryFirst":      {same, detailed, true},
+		"IncentiveDeducted": {detailed, summary("-1.00", "7.45", "7.45", "7.45"), true},
+		"IncentiveIncluded": {detailed, summary("-1.00", "6.45", "6.45", "6.45"), true},
+		"ParcelsDiffer":     {detailed, summary("0", "7.45", "4.45", "7.45"), false},
+		"TwoDetailedFiles":  {detailed, data("4.45", "2.00"), false},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b := withParcels(t, "ups", 3, 645, "USD")
+			config := b.nightlyConfig("")
+			b.file("a.csv", tt.first)
+			require.Equal(t, exitClean, b.nightly(config, 10).status)
+			b.file("b.csv", tt.second)
+			if got := b.nightly(config, 11); !tt.agree {
+				require.Equal(t, []string{"invoice_changed"}, b.toReview())
+			} else {
+				require.Equal(t, exitClean, got.status, b.toReview())
+				require.Equal(t, "19.35 0.00", b.payAndHold(11, "ups"))
+				require.Equal(t, "6", b.table("2015-03-11/ups/invoices.csv")[0]["lines"])
+			}
+		})
+	}
+}
+
+func TestAnAdjustmentInBothEasyPostReportsCountsOnce(t *testing.T) {
+	t.Parallel()
+	log, report := sample(t, "easypost-delta.csv"), sample(t, "easypost-adjustments-1.csv")
+	delta := log[strings.Index(log, "2015-03-10"):]
+	inTwoDebits := strings.Replace(log, "$1.50", "$1.00", 1) + strings.NewReplacer("$1.50", "$0.50", "paylog_21", "paylog_22").Replace(delta)
+	for name, tt := range map[string]struct{ first, second, want string }{
+		"LogFirst":      {log, report, "1.50"},
+		"ReportFirst":   {report, log, "1.50"},
+		"InTwoDebits":   {report, inTwoDebits, "1.50"},
+		"OtherAmount":   {report, strings.Replace(log, "$1.50", "$1.40", 1), "2.90"},
+		"AnotherParcel": {log, strings.NewReplacer("9009", "9010", "000101", "000102").Replace(report), "3.00"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b := withSampleLabels(t)
+			config := b.nightlyConfig("")
+			for i, content := range []string{tt.first, tt.second} {
+				b.file(fmt.Sprint(i, ".csv"), content)
+				b.nightly(config, 11+i)
+			}
+			require.Equal(t, "12.42 "+tt.want, b.payAndHold(12, "easypost"))
+			require.NotContains(t, strings.Join(b.toReview(), " "), "mixed_sources")
+		})
+	}
+}
