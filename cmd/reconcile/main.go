@@ -6,4 +6,4 @@ import (
 	"waybill/internal/command"
 )
 
-func main() { command.Main(reconcile.Program{}.Run) }
+func main() { command.Main(reconcile.Run) }

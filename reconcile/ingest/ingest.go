@@ -66,6 +66,8 @@ func (o Options) table(data *io.SectionReader, workbook bool) *sheet.Table {
 // Reading summarises how a file was read.
 type Reading struct {
 	Name, SHA256 string
+	// Bytes is the size of the file.
+	Bytes int64
 	// Format is empty if none was recognised.
 	Format string
 	// Layout is the remembered or newly chosen column map with which the file was read, or nil.
@@ -91,7 +93,7 @@ const maxRejections = 10_000
 // Read passes each line of the file to emit, with the index of its sheet. Faults of the file are
 // part of the result; an error comes from emit, the context or the disk.
 func (f *File) Read(ctx context.Context, o Options, emit func(sheet int, l invoice.Line) error) (Reading, error) {
-	r := &reader{Reading: Reading{Name: f.Name, SHA256: f.SHA256, Refused: f.refused, Layout: o.layout}, options: o, emit: emit}
+	r := &reader{Reading: Reading{Name: f.Name, SHA256: f.SHA256, Bytes: f.Size(), Refused: f.refused, Layout: o.layout}, options: o, emit: emit}
 	if f.refused != nil {
 		return r.Reading, f.local.check() // The refusal is part of the result.
 	}

@@ -117,7 +117,7 @@ func TestUnpackingAGzipFileStopsAtTheLimit(t *testing.T) {
 			return nil
 		}}
 		packed := strings.NewReader(gzipped(strings.Repeat("z", size)))
-		require.NoError(t, u.visit(t.Context(), "a.gz", io.NewSectionReader(packed, 0, packed.Size()), 0))
+		require.NoError(t, u.visit(t.Context(), "a.gz", io.NewSectionReader(packed, 0, packed.Size()), nil))
 		return refused, u.budget.used - (MaxBytes - room)
 	}
 	refused, _ := unpack(room)

@@ -50,6 +50,8 @@ type File struct {
 	budget          *budget
 	// local is the input, if it is read in place.
 	local *localFile
+	// archive is the file that contains this one, or nil.
+	archive *File
 }
 
 // Size returns the size of the file in bytes.
@@ -78,7 +80,7 @@ func Wanted(name string) bool {
 // in place, and Unpack returns an [invoice.FileError] if it changes.
 func Unpack(ctx context.Context, in Input, each func(*File) error) (err error) {
 	u := unpacker{each: each, local: inPlace(in), budget: budget{onBytes: in.OnBytes}, spareMemory: in.SpareMemory}
-	visit := func(data *io.SectionReader) error { return u.visit(ctx, in.Name, data, 0) }
+	visit := func(data *io.SectionReader) error { return u.visit(ctx, in.Name, data, nil) }
 	if u.local != nil {
 		err = visit(io.NewSectionReader(cancellable{ctx, u.local, in.OnBytes}, 0, u.local.opened.Size()))
 	} else {
@@ -98,19 +100,19 @@ type unpacker struct {
 	spareMemory bool
 }
 
-func (u *unpacker) visit(ctx context.Context, name string, data *io.SectionReader, depth int) error {
+func (u *unpacker) visit(ctx context.Context, name string, data *io.SectionReader, archive *File) error {
 	sum := sha256.New()
 	if _, err := io.Copy(sum, io.NewSectionReader(data, 0, data.Size())); err != nil {
 		return err
 	}
-	f := &File{Name: carrier.Sanitise(name), SHA256: hex.EncodeToString(sum.Sum(nil)), data: data, budget: &u.budget, local: u.local}
+	f := &File{Name: carrier.Sanitise(name), SHA256: hex.EncodeToString(sum.Sum(nil)), data: data, budget: &u.budget, local: u.local, archive: archive}
 	f.workbookOptions.SpareMemory = u.spareMemory
 	members, err := f.members()
 	if err == nil && len(members) == 0 {
 		return u.each(f)
 	}
 	if err == nil {
-		err = u.visitAll(ctx, members, depth+1)
+		err = u.visitAll(ctx, members, f)
 	}
 	if errors.As(err, &f.refused) {
 		return u.each(f)
@@ -118,13 +120,13 @@ func (u *unpacker) visit(ctx context.Context, name string, data *io.SectionReade
 	return err
 }
 
-func (u *unpacker) visitAll(ctx context.Context, members []member, depth int) error {
+func (u *unpacker) visitAll(ctx context.Context, members []member, archive *File) error {
 	declared := uint64(max(u.budget.used, 0))
 	for _, m := range members {
 		declared += min(m.size, MaxBytes+1)
 	}
 	switch u.members += len(members); {
-	case depth > maxNesting:
+	case len(archive.Names()) > maxNesting:
 		return invoice.Unreadable("archives are nested deeper than the limit of %d: unpack the file first", maxNesting)
 	case u.members > maxMembers:
 		return invoice.Unreadable("the archive has more files than the limit of %d: unpack it first", maxMembers)
@@ -136,7 +138,7 @@ func (u *unpacker) visitAll(ctx context.Context, members []member, depth int) er
 		if err != nil {
 			return damagedArchive()
 		}
-		err = u.budget.spool(ctx, r, func(data *io.SectionReader) error { return u.visit(ctx, m.name, data, depth) })
+		err = u.budget.spool(ctx, r, func(data *io.SectionReader) error { return u.visit(ctx, m.name, data, archive) })
 		if _ = r.Close(); err != nil {
 			return err
 		}

@@ -56,7 +56,7 @@ func (n Night) collect(ctx context.Context, from sourceConfig) collection {
 			if !from.wants(f.Name) || f.Version != "" && (seen[key] == f.Version+options || seen[key] == f.Version+untilMapped) {
 				return nil
 			}
-			files, err := n.download(ctx, session.Store, f, from.options, onBytes)
+			files, err := n.download(ctx, session.Store, &f, from.options, onBytes)
 			c.files = append(c.files, files...)
 			if err != nil || slices.ContainsFunc(files, func(f store.File) bool { return f.Problem() != nil }) {
 				return err
@@ -97,7 +97,10 @@ func (s *sourceConfig) wants(name string) bool {
 	return matches && ingest.Wanted(name)
 }
 
-func (n Night) download(ctx context.Context, to *store.Store, f source.File, o ingest.Options, onBytes func(int)) ([]store.File, error) {
+func (n Night) download(ctx context.Context, to *store.Store, f *source.File, o ingest.Options, onBytes func(int)) ([]store.File, error) {
+	if err := f.Await(ctx, n.QuietTime); err != nil {
+		return []store.File{store.Failed(f.Name, err)}, ctx.Err()
+	}
 	content, err := f.Open()
 	if err != nil {
 		return []store.File{store.Failed(f.Name, err)}, nil

@@ -40,6 +40,8 @@ type Night struct {
 	Progress *report.Progress
 	// RangeRows is the [evaluate.Request.RangeRows] of every evaluation.
 	RangeRows int64
+	// QuietTime is how long a file must have been unchanged before it is read.
+	QuietTime time.Duration
 }
 
 // Run collects files, evaluates each carrier and sends the summary. It continues after a source or a carrier fails.

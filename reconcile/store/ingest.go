@@ -62,9 +62,9 @@ type Ingestion struct {
 const diskFull = "53100"
 
 // Ingest stores each file of an input, whole or not at all. It is idempotent. Reading the same bytes
-// with other options supersedes the earlier reading, unless the new one fails on more rows. Each new
-// reading is recorded in the audit log; see [audit.WithActor]. A file with remembered headings is read with their
-// column map; see [Store.Recall].
+// with other options supersedes the earlier reading, unless the new one fails on more rows. A file also supersedes
+// the versions that were read under its name while it was still arriving. Each new reading is recorded in the audit log; see
+// [audit.WithActor]. A file with remembered headings is read with their column map; see [Store.Recall].
 func (s *Store) Ingest(ctx context.Context, in Ingestion) ([]File, error) {
 	mapping, err := s.LastMapping(ctx)
 	if err != nil {
@@ -83,6 +83,9 @@ func (s *Store) Ingest(ctx context.Context, in Ingestion) ([]File, error) {
 			return err
 		}
 		if err := w.store(ctx, s.db); err != nil {
+			return err
+		}
+		if err := s.replacePartial(ctx, f, &w.result, w.Options.Carrier); err != nil {
 			return err
 		}
 		err = s.db.QueryRow(ctx, `SELECT $1 IN `+record.Withdrawn, f.SHA256).Scan(&w.result.Withdrawn)

@@ -7,6 +7,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"time"
 	_ "time/tzdata" // The container image has no time zone database.
 
 	"github.com/alecthomas/kong"
@@ -59,6 +60,13 @@ type Program struct {
 	// RangeRows is the [evaluate.Request.RangeRows] of every evaluation. Only tests set it, to divide a small
 	// reconciliation into many transactions.
 	RangeRows int64
+	// QuietTime is the [nightly.Night.QuietTime]. Tests leave it at 0, because they read files that they have just written.
+	QuietTime time.Duration
+}
+
+// Run executes the command with the settings for production, and returns its exit status.
+func Run(ctx context.Context, args []string, getenv func(string) string, stdout, stderr io.Writer) int {
+	return Program{QuietTime: 2 * time.Second}.Run(ctx, args, getenv, stdout, stderr)
 }
 
 // Run executes the command and returns its exit status.

@@ -25,11 +25,12 @@ type nightlyCommand struct {
 }
 
 // Run reconciles once, or daily until it is stopped.
-func (c *nightlyCommand) Run(p *command.Process, x *exit) error {
+func (c *nightlyCommand) Run(p *command.Process, x *exit, program Program) error {
 	night, at, err := c.plan(p)
 	if err != nil {
 		return x.with(p.Ctx, usageError(err))
 	}
+	night.QuietTime = program.QuietTime
 	for _, warning := range night.Config.Warnings() {
 		fmt.Fprintln(p.Stderr, "warning:", warning)
 	}

@@ -47,7 +47,7 @@ type commands struct {
 }
 
 var programs = map[string]command.Program{
-	"api": api.Run, "worker": worker.Run, "reconcile": reconcile.Program{}.Run, "carriersim": carriersim.Run,
+	"api": api.Run, "worker": worker.Run, "reconcile": reconcile.Run, "carriersim": carriersim.Run,
 }
 
 // Run executes the command line and returns the exit status.

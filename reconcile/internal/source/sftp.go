@@ -74,7 +74,8 @@ func (s *SFTP) Each(ctx context.Context, getenv func(string) string, visit func(
 			}
 		}
 		open := func() (io.ReadCloser, error) { return client.Open(full) }
-		if err := visit(File{Name: name, Version: version(info), Open: open, IsDir: info.IsDir()}); err != nil {
+		stat := func() (fs.FileInfo, error) { return client.Stat(full) }
+		if err := visit(File{Name: name, Version: version(info), Open: open, IsDir: info.IsDir(), stat: stat}); err != nil {
 			return err
 		}
 	}

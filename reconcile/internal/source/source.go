@@ -20,6 +20,9 @@ type File struct {
 	Open    func() (io.ReadCloser, error)
 	// IsDir marks a subfolder whose files the source does not list. It must not be opened.
 	IsDir bool
+
+	// stat is nil if the source offers only complete files.
+	stat func() (fs.FileInfo, error)
 }
 
 // Source is a place to collect files from.
@@ -46,7 +49,8 @@ func (f Folder) Each(_ context.Context, _ func(string) string, visit func(File) 
 	for _, e := range entries {
 		path := filepath.Join(string(f), e.Name())
 		file := File{Name: e.Name(), Open: func() (io.ReadCloser, error) { return ingest.OpenFile(path) }}
-		if info, err := os.Stat(path); err == nil {
+		file.stat = func() (fs.FileInfo, error) { return os.Stat(path) }
+		if info, err := file.stat(); err == nil {
 			file.Version, file.IsDir = version(info), info.IsDir()
 		}
 		if err := visit(file); err != nil {
