@@ -26,6 +26,8 @@ import (
 type collection struct {
 	sourceConfig
 	files []store.File
+	// unreported has the hashes of its new files. They include those that an interrupted night imported.
+	unreported []string
 	// ignored has the quoted names of the subfolders that were not read.
 	ignored []string
 }
@@ -45,7 +47,7 @@ func (n Night) collect(ctx context.Context, from sourceConfig) collection {
 		}
 		// A file that a column map may repair is read again after a person has mapped any file.
 		untilMapped := fmt.Sprintf("%s map %d", options, mapping)
-		return from.source.Each(ctx, n.Getenv, func(f source.File) error {
+		err = from.source.Each(ctx, n.Getenv, func(f source.File) error {
 			key := strconv.Quote(f.Name) // A file name need not be valid text.
 			if f.IsDir {
 				if ingest.Wanted(f.Name) && !n.Config.uses(filepath.Join(place, f.Name)) {
@@ -56,7 +58,7 @@ func (n Night) collect(ctx context.Context, from sourceConfig) collection {
 			if !from.wants(f.Name) || f.Version != "" && (seen[key] == f.Version+options || seen[key] == f.Version+untilMapped) {
 				return nil
 			}
-			files, err := n.download(ctx, session.Store, &f, from.options, onBytes)
+			files, err := n.download(ctx, session.Store, &f, from, onBytes)
 			c.files = append(c.files, files...)
 			if err != nil || slices.ContainsFunc(files, func(f store.File) bool { return f.Problem() != nil }) {
 				return err
@@ -66,6 +68,9 @@ func (n Night) collect(ctx context.Context, from sourceConfig) collection {
 			}
 			return session.MarkDownloaded(ctx, place, key, f.Version+options)
 		})
+		var listErr error
+		c.unreported, listErr = session.UnreportedFiles(ctx, place)
+		return cmp.Or(err, listErr)
 	})
 	if timeout, ok := errors.AsType[timeoutError](context.Cause(ctx)); ok && err != nil {
 		err = timeout
@@ -97,7 +102,7 @@ func (s *sourceConfig) wants(name string) bool {
 	return matches && ingest.Wanted(name)
 }
 
-func (n Night) download(ctx context.Context, to *store.Store, f *source.File, o ingest.Options, onBytes func(int)) ([]store.File, error) {
+func (n Night) download(ctx context.Context, to *store.Store, f *source.File, from sourceConfig, onBytes func(int)) ([]store.File, error) {
 	if err := f.Await(ctx, n.QuietTime); err != nil {
 		return []store.File{store.Failed(f.Name, err)}, ctx.Err()
 	}
@@ -110,7 +115,8 @@ func (n Night) download(ctx context.Context, to *store.Store, f *source.File, o 
 	progress.BeginCounting("reading the lines of "+strconv.Quote(f.Name), report.UnknownTotal)
 	defer progress.End()
 	return to.Ingest(ctx, store.Ingestion{
-		Name: f.Name, Content: content, AnySize: true, OnBytes: onBytes, Options: o, Received: n.AsOf, OnLine: func() { progress.Add(1) },
+		Name: f.Name, Content: content, AnySize: true, OnBytes: onBytes, Options: from.options, Received: n.AsOf,
+		Source: from.source.String(), OnLine: func() { progress.Add(1) },
 	})
 }
 

@@ -4,7 +4,10 @@ package nightly
 import (
 	"context"
 	"fmt"
+	"io/fs"
+	"maps"
 	"net/url"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -49,11 +52,12 @@ type Night struct {
 //
 // While the database may be a copy or a restore, Run sends nothing, writes its reports to a separate folder, and fails.
 func (n Night) Run(ctx context.Context) (*Summary, error) {
-	s := &Summary{AsOf: n.AsOf.String()}
+	s := &Summary{AsOf: n.AsOf.String(), newFiles: make(map[string]bool)}
 	inQuestion, err := n.question(ctx)
 	if inQuestion != "" {
 		n.Config = n.Config.unconfirmed()
 	}
+	n.removeAbandonedReports()
 	if err == nil {
 		err = n.reconcile(audit.WithDefaultActor(ctx, auditActor), s)
 	}
@@ -64,8 +68,27 @@ func (n Night) Run(ctx context.Context) (*Summary, error) {
 	s.fail(s.write(n.dir()))
 	if ctx.Err() == nil && inQuestion == "" {
 		s.fail(n.Config.Notify.Send(ctx, n.Getenv, s.message()))
+		s.fail(n.markReported(ctx, s))
 	}
 	return s, s.err
+}
+
+// markReported comes last, so that the next summary counts the files of a night that is killed.
+func (n Night) markReported(ctx context.Context, s *Summary) error {
+	if len(s.newFiles) == 0 {
+		return nil
+	}
+	return n.withSession(ctx, func(session *evaluate.Session) error {
+		return session.MarkReported(ctx, slices.Collect(maps.Keys(s.newFiles)))
+	})
+}
+
+// removeAbandonedReports deletes the temporary files that killed nights have left in the reports of any day.
+func (n Night) removeAbandonedReports() {
+	files, _ := fs.Glob(os.DirFS(n.Config.Out), "????-??-??/*/.*") // The pattern is valid, and Glob ignores other errors.
+	for _, file := range files {
+		report.RemoveAbandoned(filepath.Join(n.Config.Out, filepath.Dir(file)))
+	}
 }
 
 func (n Night) dir() string { return filepath.Join(n.Config.Out, n.AsOf.String()) }

@@ -32,6 +32,8 @@ type Summary struct {
 	Text string `json:"text"`
 
 	err error
+	// newFiles has the hashes of the files that the sources count as new.
+	newFiles map[string]bool
 }
 
 // SourceSummary is the result of collecting files from one source.
@@ -79,7 +81,11 @@ func (s *Summary) addSource(c collection) {
 		if problem := f.Problem(); problem != nil {
 			summary.Errors = append(summary.Errors, strings.TrimPrefix(f.Name+": "+problem.Advice, summary.Name+": "))
 			s.ExitStatus = max(s.ExitStatus, report.Distrusted.ExitStatus())
-		} else if !f.Known {
+		}
+	}
+	for _, hash := range c.unreported {
+		if !s.newFiles[hash] { // Two sources may read one folder.
+			s.newFiles[hash] = true
 			summary.NewFiles++
 		}
 	}

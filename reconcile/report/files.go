@@ -20,6 +20,8 @@ const mode = 0o640
 type files struct {
 	dir     string
 	outputs []*output
+	// claim is the result of [claimFolder].
+	claim *os.File
 }
 
 // output is one of them. What is written goes to a temporary file beside its place.
@@ -122,6 +124,7 @@ func (f *files) abandon() error {
 		}
 	}
 	f.outputs = nil
+	_ = f.claim.Close() // It may be nil, or closed already.
 	return errors.Join(all...)
 }
 

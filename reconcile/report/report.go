@@ -130,7 +130,7 @@ func Open(dir string, p Parameters) (*Report, error) {
 	if err := os.MkdirAll(dir, 0o750); err != nil {
 		return nil, fmt.Errorf("making the folder: %w", err)
 	}
-	all := &files{dir: dir}
+	all := &files{dir: dir, claim: claimFolder(dir)}
 	r := &Report{parameters: p, files: all, claims: newClaims(all, p), tally: newTally(p), accruals: new(Accruals), page: new(bytes.Buffer)}
 	var err error
 	if r.exceptions, err = all.createTable(ExceptionsName, exceptionHeader()); err != nil {

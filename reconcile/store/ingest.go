@@ -55,6 +55,8 @@ type Ingestion struct {
 	Options ingest.Options
 	// Received is the day on which the input arrived.
 	Received invoice.Date
+	// Source is the nightly source that supplies the input, or empty. See [Store.UnreportedFiles].
+	Source string
 	// OnLine, if set, is called for each line stored.
 	OnLine func()
 }

@@ -107,17 +107,3 @@ func (s *Store) Billers(ctx context.Context) ([]string, error) {
 	names = slices.DeleteFunc(names, func(name string) bool { return name == Unassigned || slices.Contains(skipped, name) })
 	return slices.Compact(slices.Sorted(slices.Values(names))), cmp.Or(entriesErr, namesErr, err)
 }
-
-// Downloads returns the version of each file already collected from a source, by name.
-func (s *Store) Downloads(ctx context.Context, source string) (map[string]string, error) {
-	var versions map[string]string
-	err := s.db.QueryRow(ctx, `SELECT jsonb_object_agg(name, version) FROM invoice_downloads WHERE source = $1`, source).Scan(&versions)
-	return versions, err
-}
-
-// MarkDownloaded records that a version of a source's file has been ingested.
-func (s *Store) MarkDownloaded(ctx context.Context, source, name, version string) error {
-	_, err := s.db.Exec(ctx, `
-		INSERT INTO invoice_downloads VALUES ($1, $2, $3) ON CONFLICT (source, name) DO UPDATE SET version = $3`, source, name, version)
-	return err
-}

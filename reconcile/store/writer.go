@@ -172,9 +172,9 @@ func (w *writer) insertPlaceholders(ctx context.Context, tx pgx.Tx, b *batch) (e
 func (w *writer) fileID(ctx context.Context, tx pgx.Tx, name string) (id int64, err error) {
 	if id = w.ids[name]; id == 0 {
 		err = tx.QueryRow(ctx, `
-			INSERT INTO invoice_files (superseded, format, carrier, sha256, name, lines, rejected, options, first_as_of)
-			VALUES (true, `+unfinished.Format+`, $1, $2, $3, $4, 0, $5, $6)
-			RETURNING file_id`, name, w.file.SHA256, w.file.Name, w.saved, w.Options.String(), record.Day(w.Received)).Scan(&id)
+			INSERT INTO invoice_files (superseded, format, carrier, sha256, name, lines, rejected, options, first_as_of, unreported_source)
+			VALUES (true, `+unfinished.Format+`, $1, $2, $3, $4, 0, $5, $6, nullif($7, ''))
+			RETURNING file_id`, name, w.file.SHA256, w.file.Name, w.saved, w.Options.String(), record.Day(w.Received), w.Source).Scan(&id)
 		w.ids[name] = id
 	}
 	return id, err

@@ -3,6 +3,8 @@ package reconcile
 import (
 	"context"
 	"fmt"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -42,4 +44,28 @@ func TestANightIgnoresAndRemovesAnInterruptedImport(t *testing.T) {
 		WHERE locktype = 'advisory' AND datname = current_database()`)
 	require.Equal(t, exitClean, b.nightly(b.nightlyConfig(""), 31).status)
 	require.Zero(t, b.count("invoice_files WHERE name = 'b.csv'")+b.count("invoice_lines WHERE charge_text LIKE 'xxx%'"))
+}
+
+func TestTheNightAfterAKilledOneCountsItsFilesAndCleansUp(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.buy(label{n: 1})
+	config := b.nightlyConfig("- folder: " + b.in)
+	// The killed night has imported the file, and begun its report.
+	_, err := store.New(b.pool).Ingest(t.Context(), store.Ingestion{
+		Name: "a.csv", Content: strings.NewReader(priced("8.40")), Received: 1, Source: b.in,
+	})
+	require.NoError(t, err)
+	abandoned := filepath.Join(b.out, "2015-03-19", "sim", ".exceptions.csv.123456")
+	require.NoError(t, os.MkdirAll(filepath.Dir(abandoned), 0o700))
+	require.NoError(t, os.WriteFile(abandoned, nil, 0o600))
+
+	newFiles := func(day int) []int {
+		require.Equal(t, exitClean, b.nightly(config, day).status)
+		sources := b.summary(day).Sources
+		return []int{sources[0].NewFiles, sources[1].NewFiles}
+	}
+	require.Equal(t, []int{1, 0}, newFiles(20))
+	require.NoFileExists(t, abandoned)
+	require.Equal(t, []int{0, 0}, newFiles(21))
 }
