@@ -129,8 +129,8 @@ func (s *Store) Allocations(ctx context.Context, id string) ([]Allocation, error
 	return pgx.CollectRows(rows, pgx.RowToStructByPos[Allocation])
 }
 
-// CarriersToRefresh returns the carriers of those findings to which a person has ever allocated a credit.
+// CarriersToRefresh returns the carriers of some findings, whose amounts a credit or a reopening may have changed.
 func (s *Store) CarriersToRefresh(ctx context.Context, findingIDs []string) ([]string, error) {
-	rows, _ := s.db.Query(ctx, `SELECT DISTINCT carrier FROM allocations WHERE target_id = ANY ($1) AND fixed_by = '' ORDER BY 1`, findingIDs)
+	rows, _ := s.db.Query(ctx, `SELECT DISTINCT carrier FROM findings WHERE finding_id = ANY ($1) ORDER BY 1`, findingIDs)
 	return pgx.CollectRows(rows, pgx.RowTo[string])
 }

@@ -110,3 +110,21 @@ func TestADisputeThatReturnsWithMoreAtStakeNeedsReview(t *testing.T) {
 	b.must("files", "withdraw", "C1.csv", "--why=a draft")
 	require.Equal(t, 1, b.count("findings WHERE state = 'open' AND hold_cents = 2000"))
 }
+
+func TestReopeningAnExcessThatACreditHasReducedReleasesItAtOnce(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	b.buy(label{n: 1, cents: 10000})
+	config := b.nightlyConfig("")
+	b.bill("I1", "2015-03-09", "freight 1 140.00")
+	got := b.nightly(config, 10)
+	require.Equal(t, []string{"over_billed " + tracking(1)}, b.toReview(), got.stdout)
+	id := b.findingID(tracking(1))
+	b.decide("dispute", id)
+	b.bill("C1", "2015-03-12", "adjustment 1 -39.00")
+	b.nightly(config, 13)
+	require.Equal(t, 1, b.count("findings WHERE state = 'disputed' AND hold_cents = 100"))
+
+	b.decide("reopen", id)
+	require.Empty(t, b.toReview())
+}
