@@ -74,3 +74,30 @@ func TestAnotherRetentionCausesNoFullEvaluation(t *testing.T) {
 	require.EqualValues(t, 3, e.nightWith(DefaultKeyTTL, nil).CompletedKeys)
 	require.Zero(t, e.nightWith(2*DefaultKeyTTL, nil).CompletedKeys)
 }
+
+func TestAKeyIsCheckedBeforeItExpiresDuringTheMatching(t *testing.T) {
+	t.Parallel()
+	for _, expires := range []bool{true, false} {
+		e := &edges{t: t, pool: testdb.New(t)}
+		e.buy(3, 0, "bought_at_once", 0)
+		testdb.Exec(t, e.pool, `
+			UPDATE labels SET bought_at = now() - interval '23 hours';
+			UPDATE idempotency_keys SET response_body = '{"label_id": "other"}' WHERE idem_key = 'NEW1';
+			DELETE FROM idempotency_keys WHERE idem_key = 'NEW2'`)
+
+		o := e.nightWith(DefaultKeyTTL, func() error {
+			// The matching has begun once the evaluation has staged its lines.
+			_, err := e.pool.Exec(t.Context(), `
+				WITH expired AS (
+					UPDATE labels SET bought_at = now() - interval '25 hours'
+					WHERE $1 AND EXISTS (SELECT FROM pg_class WHERE relname = 'staged_lines') RETURNING created_by_key
+				)
+				DELETE FROM idempotency_keys WHERE idem_key IN (TABLE expired)`, expires)
+			return err
+		})
+		require.EqualValues(t, 2, o.CompletedKeys, "each key is checked once")
+		require.Equal(t, []string{"key_label_mismatch NEW1", "label_without_key NEW2"},
+			testdb.Column[string](t, e.pool, `SELECT kind || ' ' || tracking_no FROM findings WHERE kind LIKE '%key%' ORDER BY 1`))
+		require.Equal(t, expires, testdb.Value[bool](t, e.pool, `SELECT count(*) = 0 FROM idempotency_keys`))
+	}
+}

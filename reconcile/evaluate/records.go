@@ -28,7 +28,6 @@ func (e *evaluation) noteRecords(ctx context.Context) error {
 // checkRecords compares labels with their idempotency keys and intents, and looks for double purchases. An incremental evaluation
 // checks an intent when it is new, has a new call, or has an open finding.
 func (e *evaluation) checkRecords(ctx context.Context) error {
-	checkOrders := []step{e.checkLabelKeys(), e.checkIntents(), e.checkSecondLabels(), e.checkOtherPurchases()}
 	if !e.inRanges() {
 		err := e.exec(ctx, "selecting all records", `
 			CREATE TEMPORARY VIEW scope_intents AS TABLE label_intents;
@@ -36,29 +35,51 @@ func (e *evaluation) checkRecords(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		return inOrder(ctx, append(checkOrders, e.checkCompletedKeys(`idempotency_keys k`))...)
+		return inOrder(ctx, e.checkOrders, e.checkCompletedKeys(`idempotency_keys k`))
 	}
-	err := e.exec(ctx, "creating temporary tables", `
-		CREATE TEMPORARY TABLE range_intents (intent_id uuid);
-		CREATE TEMPORARY TABLE due_responses (caller_id text COLLATE "C", idem_key text COLLATE "C", PRIMARY KEY (caller_id, idem_key));
-		CREATE TEMPORARY TABLE range_responses (LIKE due_responses)`)
-	if err != nil {
-		return err
-	}
-	return inOrder(ctx, e.conn.endRange, e.listResponses, e.analyze("active_intents"),
-		e.inPages(pages{
-			columns: `intent_id`, from: `active_intents`, where: `true`, order: []column{{"intent_id", "uuid"}},
-			writes: []string{`INSERT INTO range_intents SELECT intent_id FROM page`},
-			then:   e.byIndex(append([]step{e.scopeIntents}, checkOrders...)...),
-		}),
+	return inOrder(ctx, e.conn.endRange, e.listResponses, e.analyze("active_intents"), e.overIntents(`NOT expiring`, e.checkOrders),
 		e.analyze("due_responses"),
 		e.inPages(pages{
-			columns: `caller_id, idem_key`, from: `due_responses`, where: `true`, order: []column{{"caller_id", "text"}, {"idem_key", "text"}},
+			columns: `caller_id, idem_key`, from: `due_responses`, where: `NOT checked`, order: []column{{"caller_id", "text"}, {"idem_key", "text"}},
 			writes: []string{`INSERT INTO range_responses SELECT caller_id, idem_key FROM page`},
 			then: e.byIndex(e.analyze("range_responses"),
-				e.checkCompletedKeys(`(SELECT k.* FROM range_responses r, `+probe("idempotency_keys", "k", `(k.caller_id, k.idem_key) = (r.caller_id, r.idem_key)`)+`) AS k`),
+				e.checkCompletedKeys(keysOf("range_responses")),
 				e.statements("ending a range", `TRUNCATE range_responses`)),
 		}))
+}
+
+// checkExpiring checks the new purchases whose keys expire within half of their retention. It runs before the matching, during
+// which those keys may be swept, and [evaluation.checkRecords] skips them. An evaluation without ranges reads one snapshot instead.
+func (e *evaluation) checkExpiring(ctx context.Context) error {
+	if e.mode.forBooks() {
+		return nil
+	}
+	return inOrder(ctx, e.statements("creating temporary tables", `
+			CREATE TEMPORARY TABLE range_intents (intent_id uuid);
+			CREATE TEMPORARY TABLE due_responses (
+				caller_id text COLLATE "C", idem_key text COLLATE "C", checked boolean DEFAULT false, PRIMARY KEY (caller_id, idem_key));
+			CREATE TEMPORARY TABLE range_responses (LIKE due_responses)`),
+		e.overIntents(`expiring`, e.checkOrders, e.checkCompletedKeys(keysOf("scope_intents")), e.statements("noting checked responses", `
+			INSERT INTO due_responses SELECT caller_id, idem_key, true FROM scope_intents
+			ON CONFLICT (caller_id, idem_key) DO UPDATE SET checked = true`)))
+}
+
+// overIntents returns a step that runs checks on some of the active intents, range by range.
+func (e *evaluation) overIntents(where string, checks ...step) step {
+	return e.inPages(pages{
+		columns: `intent_id`, from: `active_intents`, where: where, order: []column{{"intent_id", "uuid"}},
+		writes: []string{`INSERT INTO range_intents SELECT intent_id FROM page`},
+		then:   e.byIndex(append([]step{e.scopeIntents}, checks...)...),
+	})
+}
+
+func (e *evaluation) checkOrders(ctx context.Context) error {
+	return inOrder(ctx, e.checkLabelKeys(), e.checkIntents(), e.checkSecondLabels(), e.checkOtherPurchases())
+}
+
+// keysOf selects, as "k", the idempotency keys that a relation names.
+func keysOf(relation string) string {
+	return `(SELECT k.* FROM ` + relation + ` r, ` + probe("idempotency_keys", "k", `(k.caller_id, k.idem_key) = (r.caller_id, r.idem_key)`) + `) AS k`
 }
 
 // listResponses lists the idempotency keys that are new. A finding does not name its key, so while one about a key without a label

@@ -48,7 +48,7 @@ func (e *evaluation) createScope(ctx context.Context) error {
 			CREATE TEMPORARY TABLE pending_keys (key text COLLATE "C" PRIMARY KEY);
 			CREATE TEMPORARY TABLE examined_keys (key text COLLATE "C" PRIMARY KEY);
 			CREATE TEMPORARY TABLE replaced_keys (key text COLLATE "C" PRIMARY KEY);
-			CREATE TEMPORARY TABLE active_intents (intent_id uuid PRIMARY KEY);
+			CREATE TEMPORARY TABLE active_intents (intent_id uuid PRIMARY KEY, expiring boolean DEFAULT false);
 			CREATE TEMPORARY TABLE candidates (key text COLLATE "C");
 			CREATE TEMPORARY TABLE frontier (key text COLLATE "C");
 			CREATE TEMPORARY TABLE scope_keys (key text COLLATE "C");
@@ -79,7 +79,7 @@ func (e *evaluation) overScope(ctx context.Context, examine step) error {
 		return examine(ctx)
 	}
 	// The first range is empty. It creates the tables that examine fills, even if nothing has changed.
-	if err := inOrder(ctx, e.seed, e.expandScope, examine); err != nil {
+	if err := inOrder(ctx, e.seed, e.checkExpiring, e.expandScope, examine); err != nil {
 		return err
 	}
 	sweep := func(after step) step {

@@ -32,10 +32,10 @@ func keysOfIntents(relation string) string {
 func (e *evaluation) seed(ctx context.Context) error {
 	steps := []step{e.byIndex(e.seedOpen), e.conn.endRange, e.seedCopies(e.changedCopies())}
 	if e.previous == nil {
-		return inOrder(ctx, append(steps, e.seedPurchases(e.begin, e.until, addPageKeys, addPageIntents), e.seedAllIntents())...)
+		return inOrder(ctx, append(steps, e.seedPurchases(e.begin, e.until, addPageKeys, addPagePurchases), e.seedAllIntents())...)
 	}
 	return inOrder(ctx, append(steps,
-		e.seedPurchases(e.previous.Watermark, e.until, addPageKeys, addPageIntents), e.seedCalls, e.seedVoids(), e.seedScans(), e.seedOverdue)...)
+		e.seedPurchases(e.previous.Watermark, e.until, addPageKeys, addPagePurchases), e.seedCalls, e.seedVoids(), e.seedScans(), e.seedOverdue)...)
 }
 
 // A night examines a dormant finding only if its lines or labels have changed, because acknowledged findings accumulate
@@ -111,9 +111,12 @@ func (e *evaluation) seedCopies(ids []int64) step {
 var (
 	addPageKeys    = addKeys(`SELECT ` + labelKey + ` FROM page l WHERE l.selected`)
 	addPageIntents = addIntents(`SELECT intent_id FROM page WHERE selected`)
+	// addPagePurchases also marks the intents for [evaluation.checkExpiring].
+	addPagePurchases = addIntents(`
+		SELECT intent_id, now() - bought_at BETWEEN @key_ttl::interval / 2 AND @key_ttl::interval FROM page WHERE selected`)
 )
 
-const pageLabel = `l.intent_id, l.tracking_no, l.carrier_label_id`
+const pageLabel = `l.intent_id, l.bought_at, l.tracking_no, l.carrier_label_id`
 
 // buyersQuery lists the callers that have labels, with a loose index scan.
 const buyersQuery = `
