@@ -43,7 +43,7 @@ func TestShortEntries(t *testing.T) {
 
 			accounts, err := Accounts(path)
 			require.NoError(t, err)
-			require.Equal(t, []Account{{kind, kind, production.carriers[kind].carrier.Account(), map[string]string{"easypost": "USPS"}[kind]}}, accounts, "reconciliation sees the same defaults")
+			require.Equal(t, []Account{{kind, kind, production.carriers[kind].carrier.Account(), "USD", map[string]string{"easypost": "USPS"}[kind]}}, accounts, "reconciliation sees the same defaults")
 
 			sandbox, err := Load(write(t, "carriers: [{sandbox: true, "+entry+"}]"), func(string) string { return tt.testKey })
 			require.NoError(t, err)
