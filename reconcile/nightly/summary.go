@@ -81,6 +81,8 @@ func (s *Summary) addSource(c collection) {
 		if problem := f.Problem(); problem != nil {
 			summary.Errors = append(summary.Errors, strings.TrimPrefix(f.Name+": "+problem.Advice, summary.Name+": "))
 			s.ExitStatus = max(s.ExitStatus, report.Distrusted.ExitStatus())
+		} else if len(f.IDs) == 0 { // A file without rows is new too, but is not stored.
+			c.unreported = append(c.unreported, f.SHA256)
 		}
 	}
 	for _, hash := range c.unreported {
