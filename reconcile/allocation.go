@@ -15,7 +15,8 @@ type Credit struct {
 	// Cents is positive and includes Tax. Both are in minor units.
 	Cents, Tax int64
 
-	onGoods bool
+	// parts divides Cents less Tax among the lines.
+	parts Parts
 }
 
 // Allocation is a stored decision that a credit settles a finding's charge, up to an amount in minor units.
@@ -30,8 +31,11 @@ type Allocation struct {
 	// to include this credit, and it no longer counts.
 	ReplacedAt int64
 
-	// line is the largest line of the credit that a person has allocated.
-	line *Charge
+	// line is the largest line of the credit that a person has allocated. parts is this allocation's share of all its lines.
+	line  *Charge
+	parts Parts
+	// isTaxed is true if the credit has tax of its own.
+	isTaxed bool
 }
 
 // Allocations indexes a carrier's allocations for [Rules.Judge]. A nil value has none.
@@ -46,6 +50,7 @@ type Allocations struct {
 func NewAllocations(all []Allocation, credits map[string]Credit) *Allocations {
 	s := &Allocations{byFinding: make(map[string][]Allocation), assigned: make(map[string]int64)}
 	fixed := make(map[[2]string]Allocation) // by credit and finding
+	left := make(map[string]Parts)          // by credit
 	for _, al := range all {
 		if pair := [2]string{al.CreditID, al.FindingID}; al.Fixed {
 			// Several payments and closes may rely on the same cents, which count once.
@@ -59,6 +64,11 @@ func NewAllocations(all []Allocation, credits map[string]Credit) *Allocations {
 			al.Tax = Prorate(al.Tax, cents, al.Net+al.Tax)
 			al.Net, al.line = cents-al.Tax, credit.Line
 			s.assigned[al.CreditID] += cents
+			if left[al.CreditID] == nil {
+				left[al.CreditID] = slices.Clone(credit.parts)
+			}
+			// The shares are proportional, because the other charges of this credit may be in other groups.
+			al.parts, al.isTaxed = left[al.CreditID].settle(cents-Prorate(credit.Tax, cents, credit.Cents), nil), credit.Tax > 0
 		}
 		if al.FindingID != "" && al.Net+al.Tax > 0 {
 			s.byFinding[al.FindingID] = append(s.byFinding[al.FindingID], al)
@@ -88,6 +98,7 @@ func (a *audit) eachAllocation(do func(Allocation, *posting)) {
 // applyAllocations applies all credits. The stored allocations come before the automatic ones, so that they never move.
 // A credit without an invoice line comes last: if the carrier prints the line after all, that line takes its place.
 func (a *audit) applyAllocations() {
+	a.listParts()
 	credits := make(map[string]*posting)
 	for _, p := range filter(a.postings, func(p *posting) bool { return p.isCredit && a.Allocations != nil }) {
 		credits[p.creditID()] = p
@@ -146,6 +157,7 @@ func (a *audit) flagCreditedTwice() {
 // reserve takes an amount, including tax, out of a credit, because a person has allocated it.
 func (p *posting) reserve(cents int64) {
 	tax := Prorate(p.spareTax, cents, p.open+p.spareTax)
+	p.parts.settle(cents-tax, nil)
 	p.open, p.spareTax = max(p.open-(cents-tax), 0), max(p.spareTax-tax, 0)
 }
 
@@ -155,10 +167,10 @@ func (a *audit) allocate(al Allocation, charge *posting) {
 	if net+tax > 0 {
 		charge.open, charge.openTax = charge.open-net, charge.openTax-tax
 		charge.allocated, charge.allocatedTax = charge.allocated+net, charge.allocatedTax+tax
-		a.Applications = append(a.Applications, Application{
+		a.Applications = append(a.Applications, charge.settledBy(slices.Clone(al.parts), al.isTaxed, Application{
 			Credit: al.line, Charge: largest(charge.lines), Net: net, Tax: tax,
 			CreditID: al.CreditID, FindingID: al.FindingID, AllocationID: al.ID, Reviewed: true,
-		})
+		}))
 	}
 }
 
@@ -172,8 +184,11 @@ func (a *audit) listCredits() {
 		}
 		net := -p.amount - p.returnsRoutine
 		tax := max(Prorate(p.tax.cents, net, p.amount), 0)
-		line := largest(p.lines)
-		a.Credits = append(a.Credits, Credit{ID: p.creditID(), Line: line, Cents: net + tax, Tax: tax, onGoods: a.onGoods[line]})
+		parts := slices.Clone(p.parts)
+		for i := range parts {
+			parts[i].Credited = 0 // It counts the allocations that are made from these parts.
+		}
+		a.Credits = append(a.Credits, Credit{ID: p.creditID(), Line: largest(p.lines), Cents: net + tax, Tax: tax, parts: parts})
 	}
 }
 

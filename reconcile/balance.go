@@ -40,9 +40,6 @@ func (a *audit) close() Verdict {
 		for _, c := range filter(p.lines, func(*Charge) bool { return p.disputes == nil }) {
 			a.Placements = append(a.Placements, Placement{Charge: c, Bucket: bucketOf(c, p.bucket), Label: a.labelOf[c], onGoods: a.onGoods[c]})
 		}
-		if p.finding.ChargeKind == invoice.Tax && len(p.lines) > 0 && a.onGoods[largest(p.lines)] {
-			p.finding.ChargeKind = invoice.ImportTax
-		}
 		p.describeParts()
 		if !p.isCredit && p.credited() > 0 && p.open+p.openTax == 0 {
 			a.Settled = append(a.Settled, p.finding)

@@ -209,10 +209,10 @@ func (a *audit) settle(credit, charge *posting, net, tax int64) {
 		tax = charge.openTax
 	}
 	charge.open, charge.openTax = charge.open-net, charge.openTax-tax
-	a.Applications = append(a.Applications, Application{
+	a.Applications = append(a.Applications, charge.settledBy(credit.parts, credit.tax.cents < 0, Application{
 		Credit: largest(credit.lines), Charge: largest(charge.lines), Net: net, Tax: tax,
 		CreditID: credit.creditID(), FindingID: charge.finding.ID, Reviewed: charge.bucket != VoidCharged,
-	})
+	}))
 	if !slices.Contains(credit.applications, charge) {
 		credit.applications, charge.applications = append(credit.applications, charge), append(charge.applications, credit)
 	}

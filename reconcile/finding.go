@@ -193,7 +193,7 @@ type Finding struct {
 	Parcels int64
 	// GroupKey is the [Group.TrackingNo] of the group that produced the finding, or is empty.
 	GroupKey string
-	// Parts divides the amount in question, for Waybill's own reports. It is nil if Cause and Text describe all of it.
+	// Parts divides the amount in question. It is nil if Cause, Text and ChargeKind describe all of it, and nothing is credited.
 	Parts *Parts
 }
 

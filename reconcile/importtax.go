@@ -127,7 +127,10 @@ func costKind(c *Charge, onGoods bool) invoice.Kind {
 
 // CostKind returns the kind under which the charge is booked. Unlike [invoice.Line.CostKind], it is [invoice.ImportTax] for
 // tax that no charge of the carrier explains.
-func (p Placement) CostKind() invoice.Kind { return costKind(p.Charge, p.onGoods) }
-
-// CostKind returns the kind under which the credit's line is booked. See [Placement.CostKind].
-func (c Credit) CostKind() invoice.Kind { return costKind(c.Line, c.onGoods) }
+func (p Placement) CostKind() invoice.Kind {
+	kind := costKind(p.Charge, p.onGoods)
+	if p.Bucket == InvoiceLevel && kind == invoice.Freight { // It is a reseller's fee.
+		return invoice.InvoiceLevel
+	}
+	return kind
+}

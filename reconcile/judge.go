@@ -78,6 +78,9 @@ type Application struct {
 	// With [Rules.Allocations], Credit may be a line of another group, or nil if the credit has no line.
 	Credit, Charge *Charge
 	Net, Tax       int64
+	// Settles divides Net among the kinds of the charge's lines. Uses divides what it takes from the credit's lines, which includes
+	// Tax if the credit has no tax of its own.
+	Settles, Uses Parts
 
 	CreditID, FindingID string
 	// AllocationID is that of the person's allocation, or 0 for an automatic one.

@@ -81,6 +81,8 @@ type posting struct {
 	exceedsCharges bool
 	// allocated and allocatedTax are what people's allocations settle of a charge.
 	allocated, allocatedTax int64
+	// parts divides the questioned amount of a charge, or the size of a credit.
+	parts Parts
 	// disputes is the posting that has the lines, if this one only concerns a part of their amount.
 	disputes *posting
 }

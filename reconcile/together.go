@@ -203,7 +203,7 @@ func (a *audit) questionTogether(v *Version, id string, why Reason, totals []Rou
 	if len(totals) > 1 || t.Cause.Unquoted() {
 		f.Parts = new(Parts)
 		for _, part := range totals {
-			*f.Parts = append(*f.Parts, Part{Cause: string(part.Cause), Cents: part.Cents - part.Credited})
+			*f.Parts = append(*f.Parts, Part{Cause: string(part.Cause), Kind: part.Cause.costKind(), Cents: part.Cents - part.Credited})
 		}
 	}
 	open := t.Cents - t.Credited

@@ -62,8 +62,7 @@ func (a *audit) postVoidCharge(l *Label, lines []*Charge, live []*posting) (post
 	p.question(rest)
 	left := p.amount - rest
 	for _, o := range withheld {
-		o.describeParts()
-		part := &posting{lines: o.lines, label: l, finding: o.finding, disputes: p, cause: o.cause, merged: o.itemise(), excess: o.excess}
+		part := &posting{lines: o.lines, label: l, finding: o.finding, disputes: p, cause: o.cause, merged: o.itemise(), excess: o.excess, parts: a.questionedParts(o)}
 		if part.finding.Kind == CurrencyMismatch {
 			part.finding.Expected.Cents = 0 // A void label's price is not accrued.
 		}
@@ -72,6 +71,9 @@ func (a *audit) postVoidCharge(l *Label, lines []*Charge, live []*posting) (post
 		part.open, part.openTax, left = part.questioned, part.questionedTax, left-part.questioned
 		p.excess -= part.excess
 		posted = append(posted, part)
+	}
+	if len(posted) > 0 && rest > 0 {
+		p.parts = a.partsBeside(p, posted)
 	}
 	if p.finding.Billed.Cents, p.finding.Difference.Cents = rest, rest; rest == 0 {
 		p.finding = Finding{}

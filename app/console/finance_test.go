@@ -90,9 +90,15 @@ func (r response) input(t *testing.T, name string) string {
 // decide applies an action to the one finding of a kind, and returns the path of its page.
 func (v *visitor) decide(kind reconcile.Kind, action store.Action) string {
 	v.t.Helper()
-	item := v.value(`SELECT finding_id || ':' || state FROM findings WHERE kind = $1`, kind)
-	v.does("/findings", "item", item, "action", string(action), "why", "Checked")
-	return "/findings/" + strings.Split(item, ":")[0]
+	path := "/findings/" + v.value(`SELECT finding_id FROM findings WHERE kind = $1`, kind)
+	v.decideOn(path, action)
+	return path
+}
+
+// decideOn applies an action to a finding as its page shows it now.
+func (v *visitor) decideOn(path string, action store.Action) {
+	v.t.Helper()
+	v.does("/findings", "item", v.sees(path).input(v.t, "item"), "action", string(action), "why", "Checked")
 }
 
 func (v *visitor) file(name string) string {

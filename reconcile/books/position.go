@@ -131,19 +131,22 @@ func (i *invoiceBooks) addFinding(f reconcile.Finding) {
 		f.Shop = "" // A shop that only a reference suggests was not debited.
 	}
 	i.withheld[f.Shop] += f.Held()
-	charge, tax := expense{f.Shop, ledger.For(f.ChargeKind)}, expense{f.Shop, ledger.Tax}
+	move := func(to map[expense]int64, net, tax int64) {
+		for _, part := range f.Divide(net) {
+			to[expense{f.Shop, ledger.For(part.Kind)}] += part.Cents
+		}
+		to[expense{f.Shop, ledger.Tax}] += tax
+	}
 	switch {
 	case awaitsRefund(f):
-		i.refundDue[charge] += f.Difference.Cents
-		i.refundDue[tax] += f.Tax
+		move(i.refundDue, f.Difference.Cents, f.Tax)
 	case f.DisputeStatus() == reconcile.WrittenOff:
 		// The tax is paid, and is as recoverable as any other.
-		i.writtenOff[charge] += f.Hold() - f.Tax
+		move(i.writtenOff, f.Hold()-f.Tax, 0)
 	case f.Kind == reconcile.AmbiguousMatch:
 		// The charge is for one of our labels, and none of the candidates is accrued.
 	case f.Held() > 0:
-		i.held[charge] += f.Held() - f.Tax
-		i.held[tax] += f.Tax
+		move(i.held, f.Held()-f.Tax, f.Tax)
 	}
 }
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/jackc/pgx/v5"
 
@@ -27,44 +28,45 @@ func (e *evaluation) addCosts(v reconcile.Verdict) {
 	taxed := make(map[Cost]bool)
 	for _, p := range v.Placements {
 		c := p.Charge
-		kind := p.CostKind()
-		if p.Bucket == reconcile.InvoiceLevel && kind == invoice.Freight { // It is a reseller's fee.
-			kind = invoice.InvoiceLevel
-		}
-		costs[c] = Cost{e.billOf(c).InvoiceKey, cmp.Or(p.Label, new(reconcile.Label)).Shop, kind}
+		costs[c] = Cost{e.billOf(c).InvoiceKey, cmp.Or(p.Label, new(reconcile.Label)).Shop, p.CostKind()}
 		taxed[costs[c]] = c.Kind == invoice.Tax
 		if c.Kind != invoice.Transfer || !c.Unstated {
 			e.Costs[costs[c]] += c.Amount.Cents
 		}
 	}
 	for _, a := range v.Applications {
-		settled := cmp.Or(costs[a.Charge], Cost{e.billOf(a.Charge).InvoiceKey, "", a.Charge.Kind}) // Small differences have no line.
+		settled := cmp.Or(costs[a.Charge], Cost{InvoiceKey: e.billOf(a.Charge).InvoiceKey}) // Small differences have no line.
+		withTax := append(slices.Clip(a.Settles), reconcile.Part{Kind: invoice.Tax, Cents: a.Tax})
 		if a.Credit == nil {
-			e.Recorded[settled] += a.Net
-			e.Recorded[Cost{settled.InvoiceKey, settled.Shop, invoice.Tax}] += a.Tax
+			addParts(e.Recorded, settled.InvoiceKey, settled.Shop, 1, withTax)
 			continue
 		}
 		own, inGroup := costs[a.Credit]
 		if !inGroup { // A person has allocated a credit from elsewhere.
-			own = Cost{e.billOf(a.Credit).InvoiceKey, e.creditShops[a.CreditID], e.allocated[a.CreditID].CostKind()}
+			own = Cost{InvoiceKey: e.billOf(a.Credit).InvoiceKey, Shop: e.creditShops[a.CreditID]}
 		}
+		addParts(e.Costs, own.InvoiceKey, own.Shop, 1, a.Uses)
+		addParts(e.Costs, own.InvoiceKey, settled.Shop, -1, a.Settles)
 		// The credit's tax follows the charge's to the shop, unless that was billed for the invoice as a whole.
-		if e.allocated[a.CreditID].Tax > 0 && taxed[Cost{settled.InvoiceKey, settled.Shop, invoice.Tax}] && a.AllocationID != 0 {
+		tax, isOfShop := Cost{own.InvoiceKey, "", invoice.Tax}, taxed[Cost{settled.InvoiceKey, settled.Shop, invoice.Tax}]
+		if isOfShop {
+			tax.Shop = settled.Shop
+		}
+		if included := a.Uses.Total() - a.Net; included != 0 {
+			e.Costs[tax] -= included
+		} else if isOfShop && a.AllocationID != 0 {
 			e.Costs[Cost{own.InvoiceKey, own.Shop, invoice.Tax}] += a.Tax
-			e.Costs[Cost{own.InvoiceKey, settled.Shop, invoice.Tax}] -= a.Tax
+			e.Costs[tax] -= a.Tax
 		}
-		if a.Credit.Kind == invoice.Tax && own.Kind == invoice.ImportTax { // The part that settles the carrier's own tax is no import tax.
-			e.Costs[own] += a.Tax
-			e.Costs[Cost{own.InvoiceKey, own.Shop, invoice.Tax}] -= a.Tax
-		}
-		e.Costs[own] += a.Net
-		e.Costs[Cost{own.InvoiceKey, settled.Shop, settled.Kind}] -= a.Net
-		credit := func(kind invoice.Kind, cents int64) {
-			e.Credited[Cost{settled.InvoiceKey, settled.Shop, kind}] += cents
-			e.Credited[Cost{own.InvoiceKey, settled.Shop, kind}] -= cents
-		}
-		credit(settled.Kind, a.Net)
-		credit(invoice.Tax, a.Tax)
+		addParts(e.Credited, settled.InvoiceKey, settled.Shop, 1, withTax)
+		addParts(e.Credited, own.InvoiceKey, settled.Shop, -1, withTax)
+	}
+}
+
+// addParts adds parts, times a sign, to the costs of an invoice and a shop.
+func addParts(costs map[Cost]int64, key reconcile.InvoiceKey, shop string, sign int64, parts reconcile.Parts) {
+	for _, p := range parts {
+		costs[Cost{key, shop, p.Kind}] += sign * p.Cents
 	}
 }
 

@@ -57,7 +57,9 @@ func (e *evaluation) keepWriteOff(f reconcile.Finding) {
 	if f.LabelID == "" {
 		f.Shop = "" // A shop that only a reference suggests was not debited.
 	}
-	e.tally.addResult(f.GroupKey, bookedKey(bookedWriteOff, e.billOfFinding(f).id, f.ChargeKind, f.Shop), f.Hold()-f.Tax)
+	for _, p := range f.Divide(f.Hold() - f.Tax) {
+		e.tally.addResult(f.GroupKey, bookedKey(bookedWriteOff, e.billOfFinding(f).id, p.Kind, f.Shop), p.Cents)
+	}
 }
 
 // markGrouped stores the outcome [grouped] for the keys that a query selects.

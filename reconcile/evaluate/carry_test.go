@@ -93,7 +93,9 @@ func (e *edges) books(day invoice.Date, incremental bool) (map[string]int64, Out
 			f.Shop = ""
 		}
 		if f.Hold() > 0 && f.DisputeStatus() == reconcile.WrittenOff {
-			add("written off", Cost{f.InvoiceKey(), f.Shop, f.ChargeKind}, f.Hold()-f.Tax)
+			for _, p := range f.Divide(f.Hold() - f.Tax) {
+				add("written off", Cost{f.InvoiceKey(), f.Shop, p.Kind}, p.Cents)
+			}
 		}
 		if f.Kind == reconcile.VoidCreditMissing && !f.State.Decided() {
 			amounts["refund "+f.ID] = f.Outstanding()

@@ -26,12 +26,10 @@ func (s *Store) withWithheld(ctx context.Context, i Invoice, causes []reconcile.
 	var net, tax int64
 	_, err := pgx.ForEachRow(rows, []any{&parts, &net, &tax}, func() error {
 		add(string(reconcile.TaxOrDuty), tax)
-		left := parts.Total()
-		for _, p := range parts { // Credits reduce all parts in proportion.
-			share := reconcile.Prorate(net, p.Cents, left)
-			add(p.Cause, share)
-			net, left = net-share, left-p.Cents
+		for _, p := range parts.Divide(net) {
+			add(p.Cause, p.Cents)
 		}
+		parts = nil // The next row must not inherit a field that its JSON omits.
 		return nil
 	})
 	return causes, err

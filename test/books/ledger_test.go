@@ -1,5 +1,84 @@
 package books
 
+import (
+	"fmt"
+	"math/rand/v2"
+	"strings"
+	"testing"
+
+	"github.com/stretchr/testify/require"
+)
+
+// TestEachLedgerAccountKeepsItsLines withholds mixed charges for parcels without labels, and then credits, approves and writes off
+// some of them. After each step, every ledger account must have exactly its own lines that were approved and not credited.
+func TestEachLedgerAccountKeepsItsLines(t *testing.T) {
+	t.Parallel()
+	for seed := *firstSeed; seed < *firstSeed+*seedCount; seed++ {
+		t.Run(fmt.Sprint("Seed", seed), func(t *testing.T) {
+			t.Parallel()
+			w, chance := installWithDefaults(t, ""), rand.New(rand.NewPCG(seed, 9))
+			var charges, credits []*line
+			for n := range 24 {
+				parcel := &balance{tracking: fmt.Sprint("IN", n)}
+				for _, kind := range []string{"freight", "fuel", "duty", "brokerage", "import_tax"} {
+					if chance.IntN(4) > 0 {
+						charges = append(charges, &line{balance: parcel, kind: kind, net: 2 + chance.Int64N(300_00)})
+					}
+				}
+			}
+			open, outcome := make(map[*line]int64), make(map[string]string) // The outcome is by tracking number.
+			for _, l := range charges {
+				open[l] = l.net
+			}
+			check := func(what string) {
+				want := amounts{}
+				for l, cents := range open {
+					to := map[string]string{"": "held", "ack": expense(l), "write-off": "write_offs", "credit": "payable"}[outcome[l.tracking()]]
+					want.add(cents, ledgerKey("A1", "USD", to, ""))
+					want.add(-cents, ledgerKey("A1", "USD", "payable", ""))
+				}
+				w.nightly(20)
+				for _, flags := range [][]string{nil, {"--full"}} {
+					journal, _ := w.reconcile(append([]string{"journal", "2015-01", "--preview"}, flags...)...)
+					require.Empty(t, differences(want, ledgerOf(parseTable(t, journal, ','))), "%s %s", what, flags)
+				}
+			}
+			w.write("invoices/I1.csv", unlabelledInvoice("I1", 5, charges))
+			check("withheld")
+
+			// A credit note of a parcel's customs charges has several lines, in several ledger accounts.
+			for _, l := range only(charges, func(l *line) bool { return expense(l) != "freight" && chance.IntN(2) == 0 }) {
+				credit := &line{balance: l.balance, kind: l.kind, net: -1 - chance.Int64N(l.net-1)}
+				credits, open[l] = append(credits, credit), l.net+credit.net
+			}
+			w.write("invoices/C1.csv", unlabelledInvoice("C1", 12, credits))
+			check("credited")
+
+			for _, f := range w.toReview() {
+				parcel := f["tracking_no"]
+				if outcome[parcel] == "" {
+					outcome[parcel] = []string{"ack", "write-off", "credit"}[chance.IntN(3)]
+				}
+				if outcome[parcel] == "credit" {
+					w.reconcile("credits", "record", f["finding_id"], "--date=2015-01-15", "--reference=CR", "--why=agreed")
+				} else {
+					w.reconcile("findings", outcome[parcel], f["finding_id"], "--why=checked")
+				}
+			}
+			check("decided")
+		})
+	}
+}
+
+// unlabelledInvoice prints lines as an invoice of the account A1.
+func unlabelledInvoice(number string, date day, lines []*line) string {
+	rows := []string{"invoice_no,invoice_date,carrier,account,currency,line_no,kind,tracking_no,amount,invoice_total"}
+	for n, l := range lines {
+		rows = append(rows, fmt.Sprintf("%s,%s,acme,A1,USD,%d,%s,%s,%s,%s", number, date, n+1, l.kind, l.tracking(), decimal(l.net), decimal(sumNet(lines))))
+	}
+	return strings.Join(rows, "\n") + "\n"
+}
+
 // checkLedger compares the sum of journal rows with the truth. The play continues after a difference.
 func (p *play) checkLedger(asOf day, rows []row, what string) {
 	want, got := p.ledger(asOf), ledgerOf(rows)
@@ -39,6 +118,14 @@ func (w *world) ledger(asOf day) amounts {
 		// A credit lowers the cost that it settles, whatever its own kind and shop.
 		ledger.add(s.net, ledgerKey(b.account.number, b.account.currency, expense(s.credit), s.credit.balance.shop()))
 		ledger.add(-s.net, ledgerKey(b.account.number, b.account.currency, charged, b.shop()))
+		if s.credit.tax == 0 && s.tax != 0 { // The credit includes the tax that it settles.
+			taxedShop := b.shop()
+			if b.account.tax == taxPerInvoice {
+				taxedShop = ""
+			}
+			ledger.add(s.tax, ledgerKey(b.account.number, b.account.currency, expense(s.credit), s.credit.balance.shop()))
+			ledger.add(-s.tax, ledgerKey(b.account.number, b.account.currency, "tax", taxedShop))
+		}
 		if s.by != nil && s.credit.tax != 0 && s.line.tax != 0 && b.account.tax == taxPerShipment {
 			ledger.add(s.tax, ledgerKey(b.account.number, b.account.currency, "tax", ""))
 			ledger.add(-s.tax, ledgerKey(b.account.number, b.account.currency, "tax", b.shop()))
@@ -99,6 +186,8 @@ func owedTo(a account) string {
 // expense is the ledger account of a line's kind.
 func expense(l *line) string {
 	switch {
+	case l.kind == "import_tax":
+		return "import_tax"
 	case isDuty(l.kind):
 		return "duty"
 	case l.kind == "invoice_level":
