@@ -198,7 +198,14 @@ func (c *Console) showChargeDispute(r *request) error {
 	if err != nil || len(lines) == 0 || r.field("line")+r.field("tracking") == "" {
 		return cmp.Or(err, fail(http.StatusNotFound, "This invoice has no such charge."))
 	}
-	return c.render(r, "charge", "Dispute a charge", data{"I": i, "L": lines[0]})
+	claim, err := c.Books.View().Claim(r.Context(), reconcile.LineKey{InvoiceKey: i.InvoiceKey, LineNo: lines[0].LineNo, TrackingNo: lines[0].TrackingNo})
+	if err != nil {
+		return err
+	}
+	decimal := func(cents int64) string { return carrier.Money{Cents: cents, Currency: i.Currency}.Decimal() }
+	return c.render(r, "charge", "Dispute a charge", data{
+		"I": i, "L": lines[0], "Claim": claim, "Billed": decimal(lines[0].Cents), "Replaces": decimal(claim.Cents),
+	})
 }
 
 func (c *Console) disputeCharge(r *request) (string, error) {
@@ -207,9 +214,13 @@ func (c *Console) disputeCharge(r *request) (string, error) {
 		return "", err
 	}
 	d := books.ChargeDispute{InvoiceID: i.ID(), LineNo: r.field("line"), TrackingNo: r.field("tracking"), Signature: r.signature()}
-	if d.Cents, err = r.positiveAmount("amount", i.Currency); err != nil {
+	cents, centsErr := r.positiveAmount("amount", i.Currency)
+	billed, billedErr := r.positiveAmount("billed", i.Currency) // An empty amount means the whole charge, as the page showed it.
+	d.Replaces, err = r.positiveAmount("replaces", i.Currency)
+	if err := cmp.Or(centsErr, billedErr, err); err != nil {
 		return "", err
 	}
+	d.Cents = cmp.Or(cents, billed)
 	f, _, err := c.Books.DisputeCharge(r.Context(), d)
 	r.Form.Set("next", root+"/findings/"+f.ID)
 	return "The charge is disputed, and " + money(f.Held(), i.Currency) + " is withheld.", err

@@ -87,13 +87,19 @@ func describeHistory(changes []records.FindingChange) []historyEntry {
 	return entries
 }
 
-// decideFindings reads a form whose items are "finding id:state seen".
+// findingItem identifies a finding in a form, with the state and the amounts that the page shows.
+func findingItem(f reconcile.Finding) string { return f.ID + ":" + string(f.State) + ":" + f.Digest() }
+
+// decideFindings reads a form whose items are from [findingItem].
 func (c *Console) decideFindings(r *request) (string, error) {
 	decision := store.Decision{Action: store.Action(r.field("action")), Actor: r.user.Actor, Why: r.field("why")}
-	seen := make(map[string]reconcile.State)
+	seen := store.Seen{States: make(map[string]reconcile.State), Digests: make(map[string]string)}
 	for _, item := range r.Form["item"] {
-		id, state, _ := strings.Cut(item, ":")
-		decision.IDs, seen[id] = append(decision.IDs, id), reconcile.State(state)
+		id, shown, _ := strings.Cut(item, ":")
+		state, digest, hasDigest := strings.Cut(shown, ":")
+		if decision.IDs, seen.States[id] = append(decision.IDs, id), reconcile.State(state); hasDigest {
+			seen.Digests[id] = digest
+		}
 	}
 	out, err := c.Books.Decide(r.Context(), books.Decision{Decision: decision, Seen: seen})
 	return strings.Join(append([]string{"Updated " + count(out.Changed, "finding") + "."}, out.Notes...), " ") + staleNotice(out.Stale), err

@@ -25,8 +25,8 @@ func (c *Console) templateFuncs() template.FuncMap {
 		"money": money, "number": number, "count": count, "words": words, "host": host, "findingOrder": findingOrder,
 		"withheld": withheld, "omission": report.Omission, "invoiceLink": invoiceLink, "invoiceStatus": invoiceStatus, "monthName": monthName,
 		"withParam": withParam, "options": options, "findingTitle": report.Title, "advice": report.Advice,
-		"groupAdvice": report.GroupAdvice,
-		"maxNote":     func() int { return books.MaxWhy }, "maxReason": func() int { return audit.MaxReason },
+		"groupAdvice": report.GroupAdvice, "findingItem": findingItem, "printedLineNo": reconcile.PrintedLineNo, "rejection": rejection,
+		"maxNote": func() int { return books.MaxWhy }, "maxReason": func() int { return audit.MaxReason },
 		"optionsOf": func(selected string, pairs []string) []option { return options(selected, pairs...) },
 		"amount":    func(m carrier.Money) string { return money(m.Cents, m.Currency) },
 		"age":       func(t time.Time) string { return duration(max(c.Now().Sub(t).Round(time.Second).Seconds(), 1)) },
@@ -128,6 +128,14 @@ func findingOrder(f reconcile.Finding) string {
 		return strconv.FormatInt(f.OrderID, 10)
 	}
 	return f.OrderText
+}
+
+// rejection says why a row could not be read. It names the column, unless the advice begins with that.
+func rejection(r invoice.Rejection) string {
+	if strings.HasPrefix(r.Advice, r.Column) {
+		return r.Advice
+	}
+	return r.Column + ": " + r.Advice
 }
 
 // invoiceStatus is the state of an invoice's badge. Exports and the API keep the released name "held".

@@ -219,7 +219,11 @@ func TestDisputeCharge(t *testing.T) {
 	first.requireJSON(t, http.StatusCreated, `{"kind": "disputed_charge", "state": "disputed", "line_no": "1", "held": {"cents": 400}}`)
 	b.change(t, path, "line_no", `"1"`, "amount_cents", "400").requireJSON(t, http.StatusOK, first.body)
 	b.requireInvoice(t, "9", `{"hold_cents": 400, "to_pay_cents": 1100}`)
-	b.change(t, path, "line_no", `"1"`).requireJSON(t, http.StatusCreated, `{"held": {"cents": 1000}}`)
+	unseen := b.change(t, path, "line_no", `"1"`).requireProblem(t, problem.InvalidRequest)
+	require.Contains(t, unseen.Detail, "already has a claim of 4.00 USD")
+	b.change(t, path, "line_no", `"2"`, "replaces_cents", "400").requireProblem(t, problem.InvalidRequest)
+	b.requireInvoice(t, "9", `{"hold_cents": 400}`)
+	b.change(t, path, "line_no", `"1"`, "replaces_cents", "400").requireJSON(t, http.StatusCreated, `{"held": {"cents": 1000}}`)
 	b.get(t, findingsPath+"?state=disputed&kind=disputed_charge").requireJSON(t, http.StatusOK, `{"findings": [{"invoice_no": "9"}]}`)
 }
 

@@ -49,6 +49,7 @@ type disputeRequest struct {
 	LineNo      *string `json:"line_no"`
 	TrackingNo  *string `json:"tracking_no"`
 	AmountCents *int64  `json:"amount_cents"`
+	Replaces    *int64  `json:"replaces_cents"`
 	Actor       *string `json:"actor"`
 	Why         *string `json:"why"`
 
@@ -60,6 +61,7 @@ func (r *disputeRequest) Validate(found *strictjson.Errors) {
 		found.Add("/line_no", "is required unless there is a tracking_no")
 	}
 	found.OptionalInt("/amount_cents", r.AmountCents, books.MaxCents)
+	found.OptionalInt("/replaces_cents", r.Replaces, books.MaxCents)
 	requireWords(found, "/actor", r.Actor, maxActor)
 	requireNote(found, r.Why)
 }
@@ -72,7 +74,7 @@ func (a *api) disputeCharge(w http.ResponseWriter, r *request) error {
 	}
 	dispute := books.ChargeDispute{
 		InvoiceID: r.PathValue("invoice_id"), LineNo: value(body.LineNo), TrackingNo: value(body.TrackingNo),
-		Cents: value(body.AmountCents), Signature: r.signature(body.Actor, body.Why),
+		Cents: value(body.AmountCents), Replaces: value(body.Replaces), Signature: r.signature(body.Actor, body.Why),
 	}
 	var f reconcile.Finding
 	var changed bool

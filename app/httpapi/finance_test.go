@@ -174,6 +174,21 @@ func TestFinanceDecisions(t *testing.T) {
 	require.Contains(t, b.get(t, fmt.Sprint("/v1/findings/", ids[0]), reader).body, `"state":"acknowledged","actor":"books/ann","why":"ours"`)
 }
 
+func TestDecisionWithExpectedDigests(t *testing.T) {
+	t.Parallel()
+	b := setupFinance(t)
+	reader, writer := as(b.newKey(t, "books", caller.FinanceRead)), as(b.newKey(t, "books", caller.FinanceWrite))
+	ids, digests := b.financeList(t, reader, "/v1/findings?sort=amount", "finding_id"), b.financeList(t, reader, "/v1/findings?sort=amount", "digest")
+	decide := func(id, digest any) answer {
+		return b.ask(t, "PUT /v1/finding-decisions",
+			fmt.Sprintf(`{"finding_ids": [%q], "expected_digests": {%q: %q}, "action": "ack", "actor": "ann", "why": "ours"}`, ids[0], id, digest), writer)
+	}
+	decide(ids[1], digests[1]).requireProblem(t, problem.InvalidRequest)
+	require.Contains(t, decide(ids[0], digests[1]).requireProblem(t, problem.InvalidRequest).Detail, "have changed since they were shown")
+	require.JSONEq(t, `{"changed": 1, "amounts_updated": true}`, decide(ids[0], digests[0]).body)
+	require.JSONEq(t, `{"changed": 0, "amounts_updated": true}`, decide(ids[0], digests[0]).body)
+}
+
 func TestFinanceDisputes(t *testing.T) {
 	t.Parallel()
 	b := setupFinance(t)

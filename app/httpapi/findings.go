@@ -50,6 +50,7 @@ type findingBody struct {
 	DisputeStatus reconcile.DisputeStatus `json:"dispute_status,omitzero"`
 	Cause         reconcile.Cause         `json:"cause"`
 	Parcels       int64                   `json:"parcels,omitzero"`
+	Digest        string                  `json:"digest"`
 
 	History []findingChange `json:"history,omitzero"`
 }
@@ -80,7 +81,7 @@ func newFindingBody(f reconcile.Finding) findingBody {
 		TrackingNo: f.TrackingNo, Shop: f.Shop, OrderID: f.Order(), LabelID: f.LabelID, IntentID: f.IntentID,
 		Billed: amountBody(f.Billed), Expected: amountBody(f.Expected), Difference: amountBody(f.Difference),
 		Tax: amount(f.Tax), Credited: amount(f.Credited), Held: amount(f.Held()), HoldsInvoice: f.Held() == reconcile.HoldAll,
-		DisputeStatus: f.DisputeStatus(), Cause: f.CauseOrKind(), Parcels: f.Parcels,
+		DisputeStatus: f.DisputeStatus(), Cause: f.CauseOrKind(), Parcels: f.Parcels, Digest: f.Digest(),
 	}
 }
 
@@ -132,11 +133,12 @@ func (a *api) finding(w http.ResponseWriter, r *request) error {
 }
 
 type decisionRequest struct {
-	IDs    jsontext.Value      `json:"finding_ids"`
-	Seen   jsontext.Value      `json:"expected_states"`
-	Action *strictjson.Keyword `json:"action"`
-	Actor  *string             `json:"actor"`
-	Why    *string             `json:"why"`
+	IDs     jsontext.Value      `json:"finding_ids"`
+	Seen    jsontext.Value      `json:"expected_states"`
+	Digests jsontext.Value      `json:"expected_digests"`
+	Action  *strictjson.Keyword `json:"action"`
+	Actor   *string             `json:"actor"`
+	Why     *string             `json:"why"`
 
 	strictjson.Unknown
 
@@ -148,15 +150,23 @@ func (r *decisionRequest) Validate(found *strictjson.Errors) {
 	if json.Unmarshal(r.IDs, &d.IDs) != nil || len(d.IDs) == 0 || len(d.IDs) > maxLimit {
 		found.Add("/finding_ids", fmt.Sprintf("must be an array of 1 to %d finding ids", maxLimit))
 	}
-	if r.Seen != nil && json.Unmarshal(r.Seen, &d.Seen) != nil ||
-		slices.ContainsFunc(slices.Collect(maps.Keys(d.Seen)), func(id string) bool { return !slices.Contains(d.IDs, id) }) {
+	if !readByID(r.Seen, &d.Seen.States, d.IDs) {
 		found.Add("/expected_states", "must be an object that maps ids from finding_ids to states")
+	}
+	if !readByID(r.Digests, &d.Seen.Digests, d.IDs) {
+		found.Add("/expected_digests", "must be an object that maps ids from finding_ids to digests")
 	}
 	if d.Action = store.Action(value(r.Action)); d.Action != store.Note && d.Action.State() == "" {
 		found.Add("/action", strictjson.NotOneOf(string(d.Action), "ack", "dispute", "credit", "write_off", "accept", "reopen", "note"))
 	}
 	requireWords(found, "/actor", r.Actor, maxActor)
 	requireNote(found, r.Why)
+}
+
+// readByID reads an optional object, and reports whether it is valid and all its names are among ids.
+func readByID[T any](object jsontext.Value, into *map[string]T, ids []string) bool {
+	return object == nil || json.Unmarshal(object, into) == nil &&
+		!slices.ContainsFunc(slices.Collect(maps.Keys(*into)), func(id string) bool { return !slices.Contains(ids, id) })
 }
 
 // decideFindings is PUT /v1/finding-decisions.

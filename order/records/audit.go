@@ -33,7 +33,8 @@ var auditSources = []string{
 			SELECT FROM audit_log AS a
 			WHERE a.recorded_at = c.recorded_at AND a.action = 'intent.cancel' AND a.subject = c.intent_id::text OFFSET 0
 		))`,
-	`SELECT changed_at, change_id * 5 + 2, actor, 'finding.' || CASE WHEN written_off THEN 'write_off' WHEN state = 'new' OR state = coalesce((
+	`SELECT changed_at, change_id * 5 + 2, actor, 'finding.' || CASE WHEN written_off THEN 'write_off' WHEN action = 'dispute' THEN 'disputed'
+		WHEN state = 'new' OR state = coalesce((
 			SELECT state FROM finding_changes WHERE finding_id = c.finding_id AND change_id + 0 < c.change_id ORDER BY change_id + 0 DESC LIMIT 1
 		), 'open') THEN 'note' ELSE state END, finding_id, why
 		FROM ` + findingChanges + ` AS c

@@ -77,7 +77,7 @@ func (s Store) TimeZones(ctx context.Context) (map[string]string, error) {
 // findingChanges is the table finding_changes with the column written_off. An entry of release 0.6.0 or earlier has no action, and
 // marks a write-off by a prefix of its reason.
 const findingChanges = `(
-	SELECT change_id, finding_id, changed_at, state, actor, prefixed OR action IS NOT DISTINCT FROM 'write_off' AS written_off,
+	SELECT change_id, finding_id, changed_at, state, action, actor, prefixed OR action IS NOT DISTINCT FROM 'write_off' AS written_off,
 		CASE WHEN prefixed THEN substr(why, length('` + store.WriteOffPrefix + `') + 1) ELSE why END AS why
 	FROM finding_changes,
 		LATERAL (SELECT action IS NULL AND state = 'acknowledged' AND starts_with(why, '` + store.WriteOffPrefix + `')) AS p (prefixed)

@@ -20,6 +20,8 @@ type ChargeDispute struct {
 	InvoiceID, LineNo, TrackingNo string
 	// Cents is the amount before tax, or 0 for all of the line that is approved.
 	Cents int64
+	// Replaces is the amount of the line's earlier claim, if it has one. No other claim is replaced.
+	Replaces int64
 	// The reason is required, and goes into the dispute file.
 	Signature
 }
@@ -33,17 +35,20 @@ func (b Books) DisputeCharge(ctx context.Context, d ChargeDispute) (f reconcile.
 	if err != nil {
 		return f, false, err
 	}
-	if line.FindingID, err = store.New(b.DB).DisputedLineID(ctx, line.LineKey, line.DisputeID()); err != nil {
+	earlier, err := store.New(b.DB).Claim(ctx, line.LineKey)
+	if err != nil {
 		return f, false, err
 	}
-	if err := b.withhold(ctx, line); err != nil {
+	line.FindingID = cmp.Or(earlier.FindingID, line.DisputeID())
+	replaced, err := b.withhold(ctx, line, d.Replaces, d.Actor)
+	if err != nil {
 		return f, false, err
 	}
 	n, err := store.New(b.DB).Decide(ctx, store.Decision{IDs: []string{line.FindingID}, Action: store.Dispute, Actor: d.Actor, Why: d.Why})
 	if err == nil {
 		f, _, err = store.New(b.DB).Finding(ctx, line.FindingID)
 	}
-	return f, n > 0, err
+	return f, replaced || n > 0, err
 }
 
 // disputedLine finds the one charge that a request means.
@@ -67,38 +72,42 @@ func (b Books) disputedLine(ctx context.Context, d ChargeDispute) (line store.Di
 	case len(found) > 1:
 		var choices []string
 		for _, l := range found[:min(len(found), 10)] {
-			choices = append(choices, fmt.Sprintf("line %s of %s (%s, %s)", l.LineNo, cmp.Or(l.TrackingNo, "the account"), l.Kind, amount(l.Cents, i.Currency)))
+			choices = append(choices, fmt.Sprintf("%q for %s (%s, %s)", l.LineNo, cmp.Or(l.TrackingNo, "the account"), l.Kind, amount(l.Cents, i.Currency)))
 		}
-		return line, invalid("several charges match, so name one by its line: %s", strings.Join(choices, ", "))
+		return line, invalid("several charges match, so name one by its line number: %s", strings.Join(choices, ", "))
 	case d.Cents < 0 || d.Cents > found[0].Cents:
 		return line, invalid("the amount must be positive, and at most the line's %s", amount(found[0].Cents, i.Currency))
 	}
 	line.LineKey = reconcile.LineKey{InvoiceKey: i.InvoiceKey, LineNo: found[0].LineNo, TrackingNo: found[0].TrackingNo}
-	line.Cents, line.Reason = cmp.Or(d.Cents, found[0].Cents), d.Why
+	line.Kind, line.Cents, line.Reason = found[0].Kind, cmp.Or(d.Cents, found[0].Cents), d.Why
 	return line, nil
 }
 
-// withhold stores a disputed line and evaluates it. It stores nothing unless the line becomes a finding.
-func (b Books) withhold(ctx context.Context, line store.DisputedLine) error {
+// withhold stores a disputed line and evaluates it, and reports whether it has replaced a claim. It keeps a line's first claim only
+// if that becomes a finding.
+func (b Books) withhold(ctx context.Context, line store.DisputedLine, replaces int64, actor string) (replaced bool, err error) {
 	s := store.New(b.DB)
-	if err := s.AddDisputedLine(ctx, line); err != nil {
-		return err
+	if replaced, err = s.AddDisputedLine(ctx, line, replaces, actor); err != nil {
+		return false, err
 	}
-	err := b.Turns.evaluate(ctx, func() error { return b.Evaluator.Refresh(ctx, line.Carrier) })
+	err = b.Turns.evaluate(ctx, func() error { return b.Evaluator.Refresh(ctx, line.Carrier) })
 	if errors.Is(err, evaluate.ErrBusy) || errors.Is(err, evaluate.ErrNeverRun) {
 		err = fmt.Errorf("%w: %w", store.ErrConflict, err)
+	}
+	if err != nil && replaced {
+		return true, fmt.Errorf("%w; the new claim is saved, and counts from the next reconciliation run", err)
 	}
 	if err == nil {
 		_, _, err = s.Finding(ctx, line.FindingID)
 	}
 	if errors.Is(err, store.ErrNotFound) {
-		err = conflict("line %s of invoice %s has no approved amount to dispute; if a finding already withholds it, dispute that finding",
-			line.LineNo, line.InvoiceNo)
+		err = conflict("the %s charge for %s on invoice %s has no approved amount to dispute; if a finding already withholds it, dispute that finding",
+			strings.ReplaceAll(string(line.Kind), "_", " "), cmp.Or(line.TrackingNo, "the account"), line.InvoiceNo)
 	}
 	if err != nil {
-		return errors.Join(err, s.DropDisputedLine(context.WithoutCancel(ctx), line.FindingID))
+		return false, errors.Join(err, s.DropDisputedLine(context.WithoutCancel(ctx), line.FindingID))
 	}
-	return nil
+	return replaced, nil
 }
 
 // withholdReported prepares a dispute of findings from a report. An informational finding is not stored, because its
@@ -128,7 +137,7 @@ func (b Books) withholdReported(ctx context.Context, unknown []string, by Signat
 	}
 	for _, line := range lines {
 		line.Reason = by.Why
-		if err := b.withhold(ctx, line); err != nil {
+		if _, err := b.withhold(ctx, line, 0, by.Actor); err != nil {
 			return err
 		}
 	}
@@ -140,6 +149,7 @@ func (b Books) reportedLine(ctx context.Context, f reconcile.Finding) (store.Dis
 	line := store.DisputedLine{
 		LineKey:       reconcile.LineKey{InvoiceKey: f.InvoiceKey(), LineNo: f.LineNo, TrackingNo: f.TrackingNo},
 		ChargeDispute: reconcile.ChargeDispute{FindingID: f.ID, Cents: f.Stake().Amount()},
+		Kind:          f.ChargeKind,
 	}
 	if f.InvoiceNo == "" || f.LineNo == "" || line.Cents <= 0 {
 		return line, conflict("finding %s is %s, which is not about one charge; dispute a line of its invoice instead, such as with `waybill reconcile disputes add`", f.ID, f.Kind)
@@ -153,8 +163,8 @@ func (b Books) reportedLine(ctx context.Context, f reconcile.Finding) (store.Dis
 	if line.InvoiceKey = i.InvoiceKey; len(found) == 1 {
 		line.TrackingNo = found[0].TrackingNo
 	}
-	if earlier, err := store.New(b.DB).DisputedLineID(ctx, line.LineKey, f.ID); err != nil || earlier != f.ID {
-		return line, cmp.Or(err, conflict("the charge of finding %s is already disputed as finding %s", f.ID, earlier))
+	if earlier, err := store.New(b.DB).Claim(ctx, line.LineKey); err != nil || cmp.Or(earlier.FindingID, f.ID) != f.ID {
+		return line, cmp.Or(err, conflict("the charge of finding %s is already disputed as finding %s", f.ID, earlier.FindingID))
 	}
 	return line, err
 }

@@ -9,8 +9,6 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"waybill/carrier/invoice"
-	"waybill/reconcile"
 	"waybill/reconcile/store"
 )
 
@@ -18,8 +16,8 @@ import (
 type Decision struct {
 	store.Decision
 
-	// Seen has the states in which the user saw findings. If one has changed since, the decision is refused.
-	Seen map[string]reconcile.State
+	// If a finding differs from what the user has seen, the decision is refused.
+	Seen store.Seen
 	// Admit, if set, runs each step that evaluates invoices. A server uses it to limit such work.
 	Admit func(step func(context.Context) error) error
 }
@@ -47,7 +45,7 @@ type Decided struct {
 // takes the ids of informational findings from a report, and withholds their charges.
 func (b Books) Decide(ctx context.Context, d Decision) (out Decided, err error) {
 	if d.Action == store.Dispute {
-		d.Seen = maps.Clone(d.Seen)
+		d.Seen = store.Seen{States: maps.Clone(d.Seen.States), Digests: maps.Clone(d.Seen.Digests)}
 		if err := b.prepareDispute(ctx, d); err != nil {
 			return out, err
 		}
@@ -78,7 +76,8 @@ func (b Books) prepareDispute(ctx context.Context, d Decision) error {
 		return err
 	}
 	for _, id := range unknown {
-		delete(d.Seen, id) // A finding has no state until it is stored.
+		delete(d.Seen.States, id) // A finding has no state or digest until it is stored.
+		delete(d.Seen.Digests, id)
 	}
 	if d.IDs = slices.DeleteFunc(slices.Clone(d.IDs), func(id string) bool { return slices.Contains(unknown, id) }); len(d.IDs) > 0 {
 		tx, err := b.DB.Begin(ctx)
@@ -94,10 +93,12 @@ func (b Books) prepareDispute(ctx context.Context, d Decision) error {
 }
 
 func (d Decision) apply(ctx context.Context, tx pgx.Tx) (out Decided, err error) {
-	if err := d.checkSeen(ctx, tx); err != nil {
+	s := store.New(tx)
+	ids, err := s.CheckSeen(ctx, d.Decision, d.Seen)
+	if err != nil || len(ids) == 0 && len(d.IDs) > 0 {
 		return out, err
 	}
-	s := store.New(tx)
+	d.IDs = ids
 	if d.Action != store.Credit {
 		if out.Changed, err = s.Decide(ctx, d.Decision); d.Action == store.Accept {
 			out.Notes = []string{"The accepted version counts from the next reconciliation run."}
@@ -114,32 +115,4 @@ func (d Decision) apply(ctx context.Context, tx pgx.Tx) (out Decided, err error)
 	after, err := s.Credits(ctx, store.CreditFilter{})
 	out.Notes = describeCreditsUsed(before, after)
 	return out, err
-}
-
-// checkSeen treats new and open as one state, because a nightly run turns one into the other. It accepts a finding
-// that the same actor has already given this decision, so that a request can be repeated.
-func (d Decision) checkSeen(ctx context.Context, tx pgx.Tx) error {
-	if len(d.Seen) == 0 || d.Action == store.Note || slices.ContainsFunc(d.IDs, invoice.Damaged) { // The store refuses a damaged id.
-		return nil
-	}
-	waiting := func(s reconcile.State) bool { return s == reconcile.New || s == reconcile.Open }
-	var id string
-	var state reconcile.State
-	var repeat bool
-	by, err := Signature{d.Actor, d.Why}.checked(true)
-	if err != nil {
-		return err
-	}
-	rows, _ := tx.Query(ctx, `
-		SELECT finding_id, state, state = $2 AND (
-			SELECT strpos(why, $4) > 0 -- A credit adds to the reason, and so did an earlier release's write-off.
-			FROM finding_changes c WHERE c.finding_id = f.finding_id AND actor = $3 ORDER BY change_id DESC LIMIT 1) IS TRUE
-		FROM findings f WHERE finding_id = ANY ($1) ORDER BY finding_id FOR UPDATE`, d.IDs, d.Action.State(), by.Actor, by.Why)
-	_, err = pgx.ForEachRow(rows, []any{&id, &state, &repeat}, func() error {
-		if seen, ok := d.Seen[id]; !ok || repeat || state == seen || waiting(state) && waiting(seen) {
-			return nil
-		}
-		return conflict("finding %s is now %s, so reload it and decide again", id, state)
-	})
-	return err
 }

@@ -29,6 +29,7 @@ type View interface {
 	InvoiceLines(ctx context.Context, i store.Invoice, p store.Paging) (store.Page[store.Line], error)
 	MarkLines(ctx context.Context, i store.Invoice, lines []store.Line) ([]store.MarkedLine, error)
 	FindLines(ctx context.Context, i store.Invoice, lineNo, trackingNo string) ([]store.Line, error)
+	Claim(ctx context.Context, l reconcile.LineKey) (reconcile.ChargeDispute, error)
 	RunReport(ctx context.Context, id int64) ([]byte, error)
 	RunFiles(ctx context.Context, id int64) (fs.FS, error)
 }

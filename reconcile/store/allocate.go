@@ -110,7 +110,7 @@ func (a allocator) share(ctx context.Context, c *AccountCredit, share Share, lef
 	cents = cmp.Or(share.Cents, min(f.OpenCents, c.Unallocated()))
 	switch {
 	case f.ID != "" && !c.IsFor(f.Finding):
-		return 0, conflict("credit %s is for account %s in %s, and finding %s is not", c.ID, c.Account, c.Currency, f.ID)
+		return 0, conflict("credit %s is for account %s in %s, and %s is not", c.ID, c.Account, c.Currency, f.Name())
 	case c.Unallocated() == 0 && left == 0:
 		return 0, conflict("credit %s is fully allocated", c.ID)
 	case c.Unallocated() == 0 || cents > c.Unallocated():
@@ -123,9 +123,9 @@ func (a allocator) share(ctx context.Context, c *AccountCredit, share Share, lef
 
 func tooMuchFor(f Candidate, open int64) error {
 	if open <= 0 {
-		return conflict("finding %s has no open amount that a credit could settle", f.ID)
+		return conflict("%s has no open amount that a credit could settle", f.Name())
 	}
-	return conflict("finding %s has only %s that a credit can settle", f.ID, amount(open, f.Billed.Currency))
+	return conflict("%s has only %s that a credit can settle", f.Name(), amount(open, f.Billed.Currency))
 }
 
 // IsFor reports whether the credit and a finding have the same account and currency.

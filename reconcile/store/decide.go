@@ -145,7 +145,7 @@ func (d Decision) decide(ctx context.Context, a allocator, id string) (changes b
 	case credited && d.Action == Reopen:
 		_, err = a.reverse(ctx, `fixed_by = '' AND target_id = $3`, id)
 	case credited && d.Action != Note && d.Action != Credit:
-		return false, conflict("finding %s has been credited in full; reopen it first to undo that", id)
+		return false, conflict("%s has been credited in full; reopen it first to undo that", f.Name())
 	}
 	if err == nil {
 		changes, err = d.prepare(ctx, a.tx, f.Finding)
@@ -190,9 +190,9 @@ func (d Decision) prepare(ctx context.Context, tx pgx.Tx, f reconcile.Finding) (
 func (d Decision) changes(f reconcile.Finding) (bool, error) {
 	switch {
 	case f.State == reconcile.Cleared:
-		return false, fmt.Errorf("%w: finding %s is already cleared", ErrConflict, f.ID)
+		return false, fmt.Errorf("%w: %s is already cleared", ErrConflict, f.Name())
 	case d.Action == WriteOff && !f.CanWriteOff():
-		return false, fmt.Errorf("%w: finding %s is %s, which has no amount to write off", ErrConflict, f.ID, f.Kind)
+		return false, fmt.Errorf("%w: %s is %s, which has no amount to write off", ErrConflict, f.Name(), f.Kind)
 	case d.Action == WriteOff:
 		return f.DisputeStatus() != reconcile.WrittenOff, nil
 	}
@@ -203,7 +203,7 @@ func (d Decision) changes(f reconcile.Finding) (bool, error) {
 // that nobody has seen yet remains a conflict.
 func accept(ctx context.Context, tx pgx.Tx, f reconcile.Finding) error {
 	if f.Kind != reconcile.InvoiceChanged || f.Content == 0 {
-		return fmt.Errorf("%w: finding %s is %s, and only invoice_changed can be accepted", ErrConflict, f.ID, f.Kind)
+		return fmt.Errorf("%w: %s is %s, and only invoice_changed can be accepted", ErrConflict, f.Name(), f.Kind)
 	}
 	_, err := tx.Exec(ctx, `
 		INSERT INTO invoice_contents (carrier, account, invoice_no, currency, digest, accepted, decided_at)

@@ -2,6 +2,7 @@ package store
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -9,12 +10,15 @@ import (
 
 	"waybill/carrier/invoice"
 	"waybill/reconcile"
+	"waybill/reconcile/internal/record"
 )
 
 // DisputedLine is an invoice line that a person disputes although the rules approve it.
 type DisputedLine struct {
 	reconcile.LineKey
 	reconcile.ChargeDispute
+	// Kind describes the line in messages. It is not stored.
+	Kind invoice.Kind
 }
 
 // FindLines returns the charges of an invoice that have a line number, a tracking number or both. It returns at
@@ -31,25 +35,68 @@ func (s *Store) FindLines(ctx context.Context, i Invoice, lineNo, trackingNo str
 	return found, err
 }
 
-// AddDisputedLine stores a disputed line, which becomes a finding with the carrier's next evaluation. A line
-// that is already stored gets the new amount and reason.
-func (s *Store) AddDisputedLine(ctx context.Context, l DisputedLine) error {
-	_, err := s.db.Exec(ctx, `
-		INSERT INTO disputed_charges VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9) ON CONFLICT (finding_id) DO UPDATE SET cents = $8, reason = $9`,
-		l.FindingID, l.Carrier, l.Account, l.InvoiceNo, l.Currency, l.LineNo, l.TrackingNo, l.Cents, l.Reason)
-	if err != nil {
-		return fmt.Errorf("storing the disputed line: %w", err)
-	}
-	return nil
+// AddDisputedLine stores a disputed line, which becomes a finding with the carrier's next evaluation. If the line already has
+// another claim, replaces must be that claim's amount, and the finding's history records the change. It reports whether it has
+// replaced a claim.
+func (s *Store) AddDisputedLine(ctx context.Context, l DisputedLine, replaces int64, actor string) (replaced bool, err error) {
+	err = s.allocating(ctx, actor, l.Reason, []string{l.FindingID}, func(a allocator) error {
+		earlier, err := a.Claim(ctx, l.LineKey)
+		switch {
+		case err != nil, earlier == l.ChargeDispute:
+			return err
+		case earlier.Cents != replaces:
+			return claimChanged(earlier, l.Currency)
+		}
+		_, err = a.tx.Exec(ctx, `
+			INSERT INTO disputed_charges VALUES ($1, $2, $3, $4, $5, $6, $7, $8, $9) ON CONFLICT (finding_id) DO UPDATE SET cents = $8, reason = $9`,
+			l.FindingID, l.Carrier, l.Account, l.InvoiceNo, l.Currency, l.LineNo, l.TrackingNo, l.Cents, l.Reason)
+		if replaced = replaces != 0; err != nil || !replaced {
+			return err
+		}
+		return a.noteReplacement(ctx, l, earlier.Cents)
+	})
+	return replaced && err == nil, err
 }
 
-// DisputedLineID returns the id of the line's finding if it has been disputed before, and otherwise the proposed id.
-func (s *Store) DisputedLineID(ctx context.Context, l reconcile.LineKey, proposed string) (id string, err error) {
+// ErrClaimed means that a line has a claim which the request does not name. It is wrapped together with [ErrConflict].
+var ErrClaimed = errors.New("a line has one claim, so confirm that yours replaces it, and give the total that you claim")
+
+func claimChanged(claim reconcile.ChargeDispute, currency string) error {
+	if claim.Cents == 0 {
+		return conflict("this line has no claim to replace")
+	}
+	return fmt.Errorf("%w: this line already has a claim of %s, with the reason %q; %w", ErrConflict, amount(claim.Cents, currency), claim.Reason, ErrClaimed)
+}
+
+// noteReplacement adds a line's new claim to the history of its finding.
+func (a allocator) noteReplacement(ctx context.Context, l DisputedLine, earlier int64) error {
+	f, err := readFinding(ctx, a.tx, l.FindingID)
+	why := fmt.Sprintf("%s (changed the claim from %s to %s)", a.why, amount(earlier, l.Currency), amount(l.Cents, l.Currency))
+	switch credited := f.DisputeStatus() == reconcile.FullyCredited; {
+	case errors.Is(err, ErrNotFound):
+		return conflict("the earlier claim on this line has not been evaluated yet, so try again after the next reconciliation run")
+	case err != nil:
+		return err
+	case credited && l.Cents <= earlier:
+		return conflict("the carrier has credited the claim of %s in full, so a new claim must be larger", amount(earlier, l.Currency))
+	case credited: // The evaluation opens the finding again, and keeps its credits.
+		return record.Note(ctx, a.tx, f.ID, f.State, string(Dispute), a.actor, why)
+	case f.State == reconcile.Cleared:
+		return conflict("%s has cleared, because the line has no approved amount to dispute", f.Name())
+	}
+	return record.ChangeAll(ctx, a.tx, []string{f.ID}, []int64{l.Cents}, reconcile.Disputed, string(Dispute), a.actor, why)
+}
+
+// Claim returns what a person has claimed of a line. It is empty if nobody has disputed the line.
+func (s *Store) Claim(ctx context.Context, l reconcile.LineKey) (d reconcile.ChargeDispute, err error) {
 	err = s.db.QueryRow(ctx, `
-		SELECT coalesce(min(finding_id), $7) FROM disputed_charges
-		WHERE (carrier, account, invoice_no, currency, line_no, tracking_no) = ($1, $2, $3, $4, $5, $6)`,
-		l.Carrier, l.Account, l.InvoiceNo, l.Currency, l.LineNo, l.TrackingNo, proposed).Scan(&id)
-	return id, err
+		SELECT finding_id, cents, reason FROM disputed_charges
+		WHERE (carrier, account, invoice_no, currency, line_no, tracking_no) = ($1, $2, $3, $4, $5, $6) ORDER BY 1 LIMIT 1`,
+		l.Carrier, l.Account, l.InvoiceNo, l.Currency, l.LineNo, l.TrackingNo).Scan(&d.FindingID, &d.Cents, &d.Reason)
+	if errors.Is(err, pgx.ErrNoRows) {
+		err = nil
+	}
+	return d, err
 }
 
 // DropDisputedLine deletes a disputed line that has not become a finding, so that it cannot do so later unasked.

@@ -129,7 +129,7 @@ func (a allocator) credit(ctx context.Context, f Candidate, decided invoice.Date
 		}
 	}
 	if !changed && !f.allocated {
-		return false, fmt.Errorf("finding %s: %w", f.ID, errCreditsUsed)
+		return false, fmt.Errorf("%s: %w", f.Name(), errCreditsUsed)
 	}
 	return changed, err
 }

@@ -65,11 +65,11 @@ func testAllocations(t *testing.T, released string) {
 	}
 	require.EqualValues(t, 450, withheld())
 	h.read(s, "/v1/credits", "/v1/credits/"+credit)
-	// A finding's advice may be reworded, and its cause is a new field.
+	// A finding's advice may be reworded, and its cause and digest are new fields.
 	readFinding := func() stack.Response {
 		r := s.Get(s.URL + "/v1/findings/" + finding)
 		require.Equal(t, http.StatusOK, r.Status)
-		r.Body = regexp.MustCompile(`,"(advice|cause)":"[^"]*"`).ReplaceAllString(r.Body, "")
+		r.Body = regexp.MustCompile(`,"(advice|cause|digest)":"[^"]*"`).ReplaceAllString(r.Body, "")
 		return r
 	}
 	allocated := readFinding()

@@ -175,10 +175,11 @@ func (h history) requireUnchanged(s *installation) {
 // checkedAt matches the time of a label's latest tracking request, which a running worker may repeat at any moment.
 var checkedAt = regexp.MustCompile(`"checked_at":"[^"]*"`)
 
-// addedFields matches the fields that release e7ae5a9f and its successors added to intents, labels, forms and accounts. Every other byte must be the same.
+// addedFields matches the fields that release e7ae5a9f and its successors added to intents, labels, forms, accounts and findings. Every other byte must be the same.
 var addedFields = []*regexp.Regexp{
 	regexp.MustCompile(`,"status":"(active|voiding|voided|discarded)"|,"service_name":"\w+"|,"copies":1\b`),
 	regexp.MustCompile(`,"tracking_url":"[^"]+"`),
+	regexp.MustCompile(`,"digest":"[0-9a-f]{16}"`),
 	regexp.MustCompile(`,"(do_not_ship|needs_confirmation)":\[[^]]+\]|,"(replaced_by|cancelled_by)":"[^"]+"`),
 	regexp.MustCompile(`,"(return|held_by_operator)":true`),
 	// The current simulator declares these options, which an earlier release stores but does not offer.

@@ -401,8 +401,10 @@ func TestAnyChargeCanBeDisputed(t *testing.T) {
 	require.Contains(t, b.command("disputes", "add", "I1", "--tracking="+tracking(1), "--why=x").stderr, "several charges match")
 	require.Contains(t, b.command("disputes", "add", "I1", "--line=9", "--why=x").stderr, "has no charge")
 	require.Contains(t, b.command("disputes", "add", "I2", "--line=1", "--why=x").stderr, "already withholds")
+	b.must("disputes", "add", "I1", "--line=3", "--amount=100", "--why=wrong value")
+	require.Regexp(t, `claim of 100.00 USD.*"wrong value".*--replaces`, b.command("disputes", "add", "I1", "--line=3", "--why=x").stderr)
 	for range 2 {
-		b.must("disputes", "add", "I1", "--line=3", "--amount=300", "--why=wrong tariff")
+		b.must("disputes", "add", "I1", "--line=3", "--amount=300", "--replaces=100", "--why=wrong tariff")
 		b.must("disputes", "add", "I1", "--tracking="+tracking(3), "--why=lost")
 	}
 	require.Equal(t, 3, b.count("disputed_charges"))

@@ -10,6 +10,7 @@ import (
 	"waybill/carrier"
 	"waybill/internal/command"
 	"waybill/reconcile/books"
+	"waybill/reconcile/store"
 	"waybill/storage/audit"
 )
 
@@ -61,6 +62,7 @@ type addDisputeCommand struct {
 	Tracking string    `placeholder:"NUMBER" help:"The charge's tracking number."`
 	Line     string    `placeholder:"NUMBER" help:"The charge's line number, if it has no tracking number or shares one."`
 	Amount   string    `placeholder:"30.00" help:"The amount before tax. Default: all of the line that is approved."`
+	Replaces string    `placeholder:"30.00" help:"The amount of the line's earlier claim, to confirm that this claim replaces it."`
 	Carrier  string    `placeholder:"NAME" help:"The invoice's carrier, if the number is not unique."`
 	Why      string    `required:"" placeholder:"TEXT" help:"The reason, such as 'parcel lost'. The dispute file gives it to the carrier."`
 	Actor    actorFlag `embed:""`
@@ -77,7 +79,13 @@ func (c *addDisputeCommand) Run(p *command.Process, parent *disputesCommand, x *
 		if d.Cents, err = optionalAmount(c.Amount, i.Currency); err != nil {
 			return usageError(err)
 		}
+		if d.Replaces, err = optionalAmount(c.Replaces, i.Currency); err != nil {
+			return usageError(fmt.Errorf("--replaces must be the amount of the earlier claim in %s, such as 30.00", i.Currency))
+		}
 		f, _, err := b.DisputeCharge(p.Ctx, d)
+		if errors.Is(err, store.ErrClaimed) {
+			return fmt.Errorf("%w (--replaces)", err)
+		}
 		if err == nil {
 			fmt.Fprintln(p.Stdout, f.ID)
 			fmt.Fprintf(p.Stderr, "The charge is disputed, and %s is withheld from invoice %s.\n", money(f.Held(), i.Currency), i.InvoiceNo)
