@@ -198,7 +198,7 @@ func TestDisputeCharge(t *testing.T) {
 	page = v.sees(finding, "Disputed charge", "The charge is disputed, and 7.74 USD is withheld.", "State Disputed", markup)
 	require.NotContains(t, page.body, "<i>")
 	v.does(path, submission...)
-	require.NotContains(t, v.sees(invoice, "already submitted", "Disputed charge 7.74 USD withheld").body, ">Dispute</a>")
+	require.NotContains(t, v.sees(invoice, "already submitted", "Disputed charge 6.45 USD withheld", "Disputed charge 1.29 USD withheld").body, ">Dispute</a>")
 	v.sees("/disputes", "TRACK1", "7.74 USD")
 }
 

@@ -1,7 +1,9 @@
 package console
 
 import (
+	"net/http"
 	"regexp"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -50,6 +52,78 @@ func TestInvoiceMarksItsLines(t *testing.T) {
 
 	v.bill("C1", today(), "USD", line{"freight", "STRAY", -900})
 	require.Contains(t, v.sees(path).marks()[3], "Credited")
+}
+
+func TestInvoiceMarksEachLineOfAFinding(t *testing.T) {
+	t.Parallel()
+	v := clerk(t)
+	path, finding := v.customsTogether()
+	requireMarks := func(want ...string) {
+		t.Helper()
+		page := v.sees(path)
+		for n, mark := range page.marks()[1:] {
+			require.Contains(t, mark, want[n])
+		}
+		require.NotContains(t, page.body, "/dispute?")
+	}
+	requireMarks("45.00 USD withheld", "15.00 USD withheld", "100.00 USD withheld")
+	v.bill("C1", today(), "USD", line{"duty", "INBOUND77", -45_00})
+	requireMarks("Credited", "15.00 USD withheld", "100.00 USD withheld")
+	v.decideOn(finding, store.Acknowledge)
+	requireMarks("Credited", "Acknowledged", "Acknowledged")
+}
+
+// TestDisputeIsOfferedWhereItWorks disputes a cent of each line, whether or not the page offers that.
+func TestDisputeIsOfferedWhereItWorks(t *testing.T) {
+	t.Parallel()
+	price := []line{{"freight", "TRACK1", 1345}, {"fuel", "TRACK1", 300}}
+	for name, test := range map[string]struct {
+		lines         []line
+		before, after func(v *visitor, invoice string)
+	}{
+		"Overcharge": {lines: append([]line{{"duty", "TRACK1", 200}}, price...)},
+		"PriceIsClaimed": {lines: price, after: func(v *visitor, invoice string) {
+			v.does(invoice+"/dispute", "line", "1", "tracking", "TRACK1", "why", "Lost")
+		}},
+		"Acknowledged": {lines: []line{{"freight", "STRAY", 500}, {"fuel", "STRAY", 50}}, after: func(v *visitor, _ string) {
+			v.decide(reconcile.BilledNoLabel, store.Acknowledge)
+		}},
+		"AwaitedRefund": {lines: price, before: func(v *visitor, _ string) { v.exec(`UPDATE labels SET void_state = 'voided', voided_at = now()`) }},
+		"Refunded": {
+			lines:  []line{{"freight", "TRACK1", 645}, {"void_credit", "TRACK1", -645}},
+			before: func(v *visitor, _ string) { v.exec(`UPDATE labels SET void_state = 'voided', voided_at = now()`) },
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			v := clerk(t)
+			if test.before != nil {
+				test.before(v, "")
+			}
+			path := v.bill("A1", today()-2, "USD", test.lines...)
+			if test.after != nil {
+				test.after(v, path)
+			}
+			page := v.sees(path)
+			for n, l := range test.lines {
+				no := strconv.Itoa(n + 1)
+				if !strings.Contains(page.body, "Change the claim: row "+strconv.Itoa(n+2)) {
+					works := v.post(path+"/dispute", "line", no, "tracking", l.tracking, "amount", "0.01", "why", "Lost").status == http.StatusSeeOther
+					require.Equal(t, works, strings.Contains(page.body, "/dispute?line="+no), "line %s", no)
+				}
+			}
+		})
+	}
+}
+
+func TestInvoiceMarksWithheldTax(t *testing.T) {
+	t.Parallel()
+	v := clerk(t)
+	marks := v.sees(v.bill("A1", today(), "USD",
+		line{"freight", "STRAY", 1000}, line{"tax", "STRAY", 200}, line{"freight", "TRACK1", 645}, line{"tax", "TRACK1", 129})).marks()
+	require.Contains(t, marks[0], "10.00 USD withheld")
+	require.Contains(t, marks[1], "2.00 USD withheld")
+	require.Equal(t, []string{"", ""}, marks[2:])
 }
 
 func TestACreditedRepeatIsMarkedAndCannotBeDisputed(t *testing.T) {
