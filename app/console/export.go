@@ -56,7 +56,7 @@ func (c *Console) exportInvoices(r *request, w io.Writer) error {
 	if err != nil {
 		return err
 	}
-	return books.WriteInvoices(w, list.Items)
+	return books.WriteInvoices(w, list)
 }
 
 // accrualForm is the input of the "accruals" template.

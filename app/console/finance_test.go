@@ -136,7 +136,7 @@ func TestInvoiceList(t *testing.T) {
 	require.Contains(t, page.body, `href="/console`+old+`"`)
 	require.NotContains(t, v.sees("/invoices?open=1", "USD 2 invoices").text(), "PAID")
 	export := v.get("/exports/invoices.csv?open=1&from=" + today().String()).body
-	require.Regexp(t, `^invoice_id,.*\n.*,HELD,.*,16.45,10.00,6.45,0.00,0.00,6.45,open\n$`, export)
+	require.Regexp(t, `^invoice_id,.*\n.*,HELD,.*,16.45,10.00,6.45,0.00,0.00,6.45,open,\n$`, export)
 
 	v.exec(`UPDATE invoice_totals SET prepaid = true, due_date = NULL WHERE invoice_no = 'OLD'`)
 	v.sees("/invoices?invoice=old", "Prepaid 10.00 USD 0.00 USD 10.00 USD 0.00 USD")

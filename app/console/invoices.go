@@ -59,13 +59,6 @@ func (r *request) invoiceFilter() (store.InvoiceFilter, error) {
 	}, cmp.Or(fromErr, toErr)
 }
 
-// invoiceTotal is a row of the list's totals.
-type invoiceTotal struct {
-	store.InvoiceTotal
-	// CreditAppliedCents is not 0 if the filter separates a credit from the invoices that it is applied to.
-	CreditAppliedCents int64
-}
-
 func (c *Console) listInvoices(r *request) error {
 	filter, filterErr := r.invoiceFilter()
 	billers, billersErr := c.Books.View().Carriers(r.Context())
@@ -73,16 +66,14 @@ func (c *Console) listInvoices(r *request) error {
 	if err := cmp.Or(filterErr, billersErr, err); err != nil {
 		return err
 	}
+	later, laterErr := c.Books.LaterInvoices(r.Context(), filter)
 	list, err := c.Books.Invoices(r.Context(), filter)
-	if err != nil {
+	if err := cmp.Or(laterErr, err); err != nil {
 		return err
 	}
-	var totals []invoiceTotal
-	for _, t := range list.Totals {
-		totals = append(totals, invoiceTotal{t, t.CreditAppliedCents})
-	}
 	return c.render(r, "invoices", "Invoices", data{
-		"Page": list.Page, "Totals": totals, "Warnings": list.Warnings(), "Billers": billers, "Accruals": accruals,
+		"Page": list.Page, "Totals": list.Totals, "Warnings": list.Warnings(), "Billers": billers, "Accruals": accruals,
+		"List": list, "Later": later[:min(len(later), records.PageSize)], "LaterCount": len(later),
 	})
 }
 

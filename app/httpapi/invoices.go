@@ -111,7 +111,7 @@ func (a *api) exportInvoices(w http.ResponseWriter, r *request) error {
 	for _, code := range list.Caveats.Codes() {
 		w.Header().Add("Waybill-Warning", code)
 	}
-	return download(w, csvType, "invoices.csv", func() error { return books.WriteInvoices(w, list.Items) })
+	return download(w, csvType, "invoices.csv", func() error { return books.WriteInvoices(w, list) })
 }
 
 type bucketBody struct {

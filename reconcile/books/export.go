@@ -6,6 +6,7 @@ import (
 	"errors"
 	"io"
 	"strconv"
+	"strings"
 
 	"waybill/carrier"
 	"waybill/internal/spreadsheet"
@@ -17,19 +18,19 @@ func decimal(cents int64, currency string) string {
 	return carrier.Money{Cents: cents, Currency: currency}.Decimal()
 }
 
-// WriteInvoices writes invoices with their remaining balances as CSV.
-func WriteInvoices(w io.Writer, invoices []store.Invoice) error {
+// WriteInvoices writes invoices with their remaining balances and the codes of their warnings as CSV.
+func WriteInvoices(w io.Writer, list InvoiceList) error {
 	text := spreadsheet.Text
 	records := [][]string{{
 		"invoice_id", "carrier", "account", "invoice_no", "invoice_date", "due_date", "currency",
-		"total", "held", "approved", "paid", "credit_applied", "to_pay", "status",
+		"total", "held", "approved", "paid", "credit_applied", "to_pay", "status", "warnings",
 	}}
-	for _, i := range invoices {
+	for _, i := range list.Items {
 		row := []string{i.ID(), text(i.Carrier), text(i.Account), text(i.InvoiceNo), i.Date.String(), i.Due.String(), i.Currency}
 		for _, cents := range []int64{i.TotalCents, i.HoldCents, i.PayCents, i.PaidCents, i.CreditAppliedCents, i.ToPayCents} {
 			row = append(row, decimal(cents, i.Currency))
 		}
-		records = append(records, append(row, InvoiceStatus(i)))
+		records = append(records, append(row, InvoiceStatus(i), strings.Join(list.Caveats.For(i.InvoiceKey, i.Prepaid).Codes(), " ")))
 	}
 	return csv.NewWriter(w).WriteAll(records)
 }

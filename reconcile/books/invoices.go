@@ -14,7 +14,7 @@ import (
 // loadCaveats takes an account's id and number. Either may be empty, to match all.
 func loadCaveats(ctx context.Context, s *store.Store, id, number string) (caveat.List, error) {
 	facts, err := s.CaveatFacts(ctx, id)
-	if err != nil || len(facts.Credits)+len(facts.Opening) == 0 {
+	if err != nil || len(facts.Credits)+len(facts.Opening)+len(facts.Unread) == 0 {
 		return nil, err
 	}
 	invoices, err := s.AllInvoices(ctx, store.InvoiceFilter{Carrier: id, Account: number})
@@ -68,6 +68,14 @@ func (b Books) AllInvoices(ctx context.Context, f store.InvoiceFilter) (list Inv
 		list.Items, err = store.New(b.DB).AllInvoices(ctx, f)
 	}
 	return list, err
+}
+
+// LaterInvoices returns the imported invoices that match, but that do not count yet because of their dates.
+func (b Books) LaterInvoices(ctx context.Context, f store.InvoiceFilter) ([]store.LaterInvoice, error) {
+	if err := b.resolve(ctx, &f.Carrier); err != nil {
+		return nil, err
+	}
+	return store.New(b.DB).LaterInvoices(ctx, f)
 }
 
 // IsOverdue reports whether an invoice still has an amount to pay after its due date.

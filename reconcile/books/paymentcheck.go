@@ -45,8 +45,10 @@ func (p Payment) validated(today invoice.Date) (_ Payment, err error) {
 		return p, err
 	case p.Difference && p.Why == "":
 		return p, invalid("a difference needs a reason, such as a settlement discount")
-	case p.Cents == 0 || p.Cents < -MaxCents || p.Cents > MaxCents:
-		return p, invalid("the amount must not be zero, and must be at most 10^15 minor units")
+	case p.Cents == 0:
+		return p, invalid("the amount must not be zero")
+	case p.Cents < -MaxCents || p.Cents > MaxCents:
+		return p, invalid("the amount is too large, so check its digits")
 	case p.Reference == "" || utf8.RuneCountInString(p.Reference) > MaxReference || invoice.Damaged(p.Reference):
 		return p, invalid("the reference must identify the payment in 1 to %d characters", MaxReference)
 	case p.PaidOn > today+1: // It is already tomorrow in some time zones.

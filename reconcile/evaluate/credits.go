@@ -53,7 +53,9 @@ func (e *evaluation) useCredit(id string, cents int64) {
 
 // caveatFacts returns what the report's warnings depend on. An evaluation that was not saved has its own credits.
 func (s *Session) caveatFacts(ctx context.Context, r Request, o Outcome) (facts caveat.Facts, err error) {
-	if s.mode != Isolated {
+	if s.mode == Isolated {
+		facts.Unread, err = s.UnreadRows(ctx, r.Carrier)
+	} else {
 		facts, err = s.CaveatFacts(ctx, r.Carrier)
 	}
 	if o.LookBack {

@@ -129,9 +129,9 @@ func (c *claims) cells(f reconcile.Finding) []cell {
 	}
 	return []cell{
 		textCell(f.ID), textCell(f.TrackingNo), textCell(f.InvoiceNo), dateCell(f.InvoiceDate),
-		textCell(printedLineNo(f)), billedIn(f, f.Held()), textCell(f.Billed.Currency),
+		textCell(reconcile.PrintedLineNo(f.LineNo)), billedIn(f, f.Held()), textCell(f.Billed.Currency),
 		textCell(claimReason(f)), textCell(evidence(f, voided) + amountNote(f)), textCell(voided),
-		textCell(f.OtherInvoiceNo), moneyCell(f.Billed), moneyCell(f.Expected), textCell(chargeText(f)),
+		textCell(f.OtherInvoiceNo), billedIn(f, f.BilledBeforeCredits()), moneyCell(f.Expected), textCell(chargeText(f)),
 		textCell(f.Reference), dateCell(f.DisputeBy), textCell(string(f.State)), billedIn(f, f.Tax), billedIn(f, f.Credited),
 	}
 }
@@ -153,16 +153,6 @@ func chargeText(f reconcile.Finding) string {
 		charges = append(charges, cmp.Or(p.Text, CauseTitle(reconcile.Cause(p.Cause)))+" "+billedIn(f, p.Cents).csv())
 	}
 	return strings.Join(charges, "; ")
-}
-
-// printedLineNo returns the line number that the carrier knows, if there is one. In a mapped file without line numbers,
-// a line is identified by its kind, which means nothing to the carrier.
-func printedLineNo(f reconcile.Finding) string {
-	row, _, _ := strings.Cut(f.LineNo, ":")
-	if _, isKind := invoice.ParseKind(row); isKind {
-		return ""
-	}
-	return f.LineNo
 }
 
 func billedIn(f reconcile.Finding, cents int64) moneyCell {

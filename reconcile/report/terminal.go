@@ -30,6 +30,9 @@ func (r *Report) Print(to io.Writer) error {
 	printFiles(w, s.Files)
 	printInvoices(w, s.Invoices)
 	printTotals(w, s.Totals)
+	for _, warning := range s.Warnings {
+		fmt.Fprintf(w, "Warning: %s %s\n\n", clean(warning.Problem), warning.Advice)
+	}
 	printRollforward(w, s.Rollforward)
 	fmt.Fprintf(w, "Record check\n  %s checked\n\n", count(s.CompletedKeys, "recent purchase"))
 	printFindings(w, s.Findings)
@@ -108,7 +111,11 @@ func printInvoice(w io.Writer, i summaryInvoice) {
 	case i.ToPay != i.Pay:
 		pay = fmt.Sprintf("approved %s, paid %s, credit applied %s, to pay %s", i.Pay.Decimal, i.Paid.Decimal, i.CreditApplied.Decimal, i.ToPay.Decimal)
 	}
-	fmt.Fprintf(w, "Invoice %s of %s, account %s, %s: %s, hold %s\n", clean(i.InvoiceNo), i.Date, clean(i.Account), i.Currency, pay, i.Hold.Decimal)
+	hold := i.Hold.Decimal
+	if paid := i.ToPay.Minor - (i.Pay.Minor - i.Paid.Minor - i.CreditApplied.Minor); paid != 0 && !i.Prepaid {
+		hold += ", of which " + money(paid, i.Currency).Decimal + " is paid"
+	}
+	fmt.Fprintf(w, "Invoice %s of %s, account %s, %s: %s, hold %s\n", clean(i.InvoiceNo), i.Date, clean(i.Account), i.Currency, pay, hold)
 	for _, b := range i.Buckets {
 		if b.Lines > 0 {
 			fmt.Fprintf(w, "  %-18s %14s  %s\n", bucketTitle(b.Bucket), b.Amount.Decimal, count(b.Lines, "line"))

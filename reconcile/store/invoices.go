@@ -56,6 +56,12 @@ func (i Invoice) After(paid, credit int64) Invoice {
 	return i
 }
 
+// PaidHoldCents returns how much of the withheld amount has been paid. It explains a balance that exceeds the approved amount less
+// payments and credit.
+func (i Invoice) PaidHoldCents() int64 {
+	return i.ToPayCents - (i.PayCents - i.PaidCents - i.CreditAppliedCents)
+}
+
 // UnpaidCents returns the remaining balance including the withheld amount, which is what the carrier still asks for.
 func (i Invoice) UnpaidCents() int64 { return i.TotalCents - i.PaidCents - i.CreditAppliedCents }
 
@@ -75,6 +81,11 @@ type InvoiceTotal struct {
 	Invoices int64
 	// PayCents + HoldCents is TotalCents. PaidCents includes prepaid postage.
 	TotalCents, PayCents, HoldCents, PaidCents, ToPayCents, CreditAppliedCents int64
+}
+
+// PaidHoldCents is the sum of [Invoice.PaidHoldCents].
+func (t InvoiceTotal) PaidHoldCents() int64 {
+	return t.ToPayCents - (t.PayCents - t.PaidCents - t.CreditAppliedCents)
 }
 
 // invoiceRow is a row of invoiceQuery. Its HoldCents is only the sum that findings hold from the invoice's lines.

@@ -48,6 +48,19 @@ export async function download(target) {
   return readFileSync(await file.path(), 'utf8');
 }
 
+// Returns the amounts that take more than one line. It runs in the page.
+function brokenAmounts() {
+  const [texts, range, broken] = [document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT), document.createRange(), []];
+  while (texts.nextNode()) {
+    for (const { 0: amount, index } of texts.currentNode.data.matchAll(/\d[\d,.]*\u00a0[A-Z]{3}/g)) {
+      range.setStart(texts.currentNode, index);
+      range.setEnd(texts.currentNode, index + amount.length);
+      if (new Set([...range.getClientRects()].map((box) => box.top)).size > 1) broken.push(amount);
+    }
+  }
+  return broken;
+}
+
 // Checks that the page fits a phone, a tablet and a desktop, and that axe-core finds nothing serious on the first and last.
 export async function inspect(name) {
   await page.waitForLoadState();
@@ -56,6 +69,7 @@ export async function inspect(name) {
     await page.setViewportSize({ width, height: 860 });
     const overflows = await page.evaluate(() => [...document.querySelectorAll('html, .card')].some((e) => e.scrollWidth > e.clientWidth + 1));
     if (await page.evaluate(() => document.querySelector('.topbar p')?.offsetHeight > 40)) problems.push(`${name}: the user's name wraps`);
+    for (const amount of await page.evaluate(brokenAmounts)) problems.push(`${name} breaks ${amount} at ${width}px`);
     if (overflows) problems.push(`${name} overflows at ${width}px`);
     if (process.env.SCREENSHOTS) await page.screenshot({ path: `${process.env.SCREENSHOTS}/${width}-${name}.png`, fullPage: true });
     if (width !== 768) await checkAccessibility(`${name} at ${width}px`);

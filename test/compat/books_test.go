@@ -34,12 +34,20 @@ func (s *installation) reconcileMarch(file string) {
 	s.Run(1, "reconcile", "run", "--carrier=sim", "--as-of=2015-03-31", "--out", s.T.TempDir(), file)
 }
 
-// finance runs reconcile with each command line, and returns their joined output.
+// lastColumn matches the header and the rows of the command "invoices", and captures all their columns but the last.
+var lastColumn = regexp.MustCompile(`(?m)^((?:invoice_id|I-[0-9a-f]+),.*),[^,\n]*$`)
+
+// finance runs reconcile with each command line, and returns their joined output. It omits the column of warnings that 0.9.0 added
+// to the invoices.
 func (s *installation) finance(commands ...string) string {
 	s.T.Helper()
 	var outputs []string
 	for _, command := range commands {
-		outputs = append(outputs, s.Run(0, "reconcile", strings.Fields(command)...))
+		output := s.Run(0, "reconcile", strings.Fields(command)...)
+		if command == "invoices" && strings.Contains(output, ",status,warnings\n") {
+			output = lastColumn.ReplaceAllString(output, "$1")
+		}
+		outputs = append(outputs, output)
 	}
 	return strings.Join(outputs, "\n")
 }

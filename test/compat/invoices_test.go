@@ -194,7 +194,7 @@ func testPaymentsAndClosedMonth(t *testing.T, released string) {
 	}
 	books := func() (reports []string) {
 		for _, command := range []string{"journal 2015-03", "months", "payments list", "invoices"} {
-			reports = append(reports, s.Run(0, "reconcile", strings.Fields(command)...))
+			reports = append(reports, s.finance(command))
 		}
 		return reports
 	}

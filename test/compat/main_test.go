@@ -119,6 +119,10 @@ func TestReleases(t *testing.T) {
 		if commit(released) == "7c22a901" {
 			run("Places", testPlaces)
 		}
+		// This is the last release that books all charges of a finding to one ledger account.
+		if commit(released) == "4a24100c" {
+			run("LedgerAccountsAreCorrected", testLedgerAccountsAreCorrected)
+		}
 		if includes(t, released, "313967a8") {
 			run("GateStopsAForgottenWorker", testGateStopsAForgottenWorker)
 		}

@@ -30,7 +30,7 @@ func (c *invoicesCommand) Run(p *command.Process, x *exit) error {
 		if printWarnings(p.Stderr, list.Warnings()); slices.Contains(list.Caveats.Codes(), caveat.UnallocatedCredits) {
 			fmt.Fprintln(p.Stderr, "  See `waybill reconcile credits list`.")
 		}
-		return books.WriteInvoices(p.Stdout, list.Items)
+		return books.WriteInvoices(p.Stdout, list)
 	}))
 }
 
