@@ -3,6 +3,7 @@ package console
 import (
 	"maps"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -88,6 +89,14 @@ func TestWithheldImportVATIsNotReclaimable(t *testing.T) {
 	v := clerk(t)
 	v.bill("D1", lastMonth().LastDay(), "USD", line{"freight", "TRACK1", 6_45}, line{"duty", "TRACK1", 900_00}, line{"tax", "TRACK1", 300_00})
 	v.hasBalances(balances{ledger.Freight: 6_45, ledger.Held: 1200_00})
+}
+
+func TestChargesOfAVoidLabelKeepTheirLedgerAccounts(t *testing.T) {
+	t.Parallel()
+	v := clerk(t)
+	v.exec(`UPDATE labels SET void_state = 'voided', voided_at = $1`, lastMonth().LastDay().Start(time.UTC))
+	v.bill("D1", lastMonth().LastDay()-1, "USD", line{"freight", "TRACK1", 6_45}, line{"duty", "TRACK1", 900_00}, line{"import_tax", "TRACK1", 300_00})
+	v.hasBalances(balances{ledger.Receivable: 6_45, ledger.Held: 1200_00})
 }
 
 func TestCreditThatIncludesTaxLowersTheTax(t *testing.T) {

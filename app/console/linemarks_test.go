@@ -25,7 +25,7 @@ func (r response) marks() (marks []string) {
 func TestInvoiceMarksItsLines(t *testing.T) {
 	t.Parallel()
 	v := clerk(t)
-	lines := []line{{"fuel", "TRACK1", 300}, {"freight", "TRACK1", 1345}, {"duty", "TRACK1", 200}, {"freight", "STRAY", 900}}
+	lines := []line{{"fuel", "TRACK1", 300}, {"freight", "TRACK1", 1345}, {"invoice_level", "TRACK1", 5}, {"freight", "STRAY", 900}}
 	for len(lines) < 51 {
 		lines = append(lines, line{"rounding", "", 0})
 	}
@@ -36,7 +36,7 @@ func TestInvoiceMarksItsLines(t *testing.T) {
 	marks := page.marks()
 	require.Equal(t, "Part of an overbilled price", marks[0])
 	require.Contains(t, marks[1], "10.00 USD withheld")
-	require.Empty(t, marks[2], "the duty is approved")
+	require.Empty(t, marks[2], "the parcel's fee is approved")
 	require.Contains(t, marks[3], "9.00 USD withheld")
 	require.Empty(t, strings.Join(marks[4:], ""))
 	marks = v.sees(page.nextPage(t)).marks()
@@ -81,7 +81,7 @@ func TestDisputeIsOfferedWhereItWorks(t *testing.T) {
 		lines         []line
 		before, after func(v *visitor, invoice string)
 	}{
-		"Overcharge": {lines: append([]line{{"duty", "TRACK1", 200}}, price...)},
+		"Overcharge": {lines: append([]line{{"invoice_level", "TRACK1", 5}, {"duty", "TRACK1", 200}}, price...)},
 		"PriceIsClaimed": {lines: price, after: func(v *visitor, invoice string) {
 			v.does(invoice+"/dispute", "line", "1", "tracking", "TRACK1", "why", "Lost")
 		}},
@@ -116,11 +116,24 @@ func TestDisputeIsOfferedWhereItWorks(t *testing.T) {
 	}
 }
 
+func TestInvoiceMarksTheLinesOfAFindingAboutManyParcels(t *testing.T) {
+	t.Parallel()
+	v := clerk(t)
+	lines := []line{{"freight", "TRACK1", 645}}
+	for n := 2; n <= 6; n++ {
+		v.bought(strconv.Itoa(n), "TRACK"+strconv.Itoa(n))
+		lines = append(lines, line{"freight", "TRACK" + strconv.Itoa(n), 645}, line{"residential", "TRACK" + strconv.Itoa(n), 100})
+	}
+	for n, mark := range v.sees(v.bill("A1", today(), "USD", lines...)).marks() {
+		require.Equal(t, lines[n].kind == "residential", strings.Contains(mark, "1.00 USD withheld"), "row %d: %s", n+2, mark)
+	}
+}
+
 func TestInvoiceMarksWithheldTax(t *testing.T) {
 	t.Parallel()
 	v := clerk(t)
 	marks := v.sees(v.bill("A1", today(), "USD",
-		line{"freight", "STRAY", 1000}, line{"tax", "STRAY", 200}, line{"freight", "TRACK1", 645}, line{"tax", "TRACK1", 129})).marks()
+		line{"freight", "STRAY", 1000}, line{"tax", "STRAY", 200}, line{"freight", "TRACK1", 645}, line{"tax", "TRACK1", 45})).marks()
 	require.Contains(t, marks[0], "10.00 USD withheld")
 	require.Contains(t, marks[1], "2.00 USD withheld")
 	require.Equal(t, []string{"", ""}, marks[2:])

@@ -53,12 +53,12 @@ func (s *Store) MarkLines(ctx context.Context, i Invoice, lines []Line) ([]Marke
 		SELECT `+record.Columns+` FROM findings
 		WHERE carrier = $1 AND reconcile_key(invoice_no) = reconcile_key($2) AND reconcile_key(account) = reconcile_key($3) AND currency = $4
 			AND (hold_cents > 0 OR settled OR kind = 'void_credit_missing') AND hold_cents < $5 AND (state <> 'cleared' OR credited_cents > 0)
-			AND (source_row = ANY ($6) OR tracking_no <> '' AND tracking_no = ANY ($7) OR kind = 'small_differences'
+			AND (source_row = ANY ($6) OR tracking_no <> '' AND tracking_no = ANY ($7) OR kind IN ('small_differences', 'unverified_charges')
 				OR EXISTS (SELECT FROM jsonb_to_recordset(parts) AS p ("row" integer) WHERE p."row" = ANY ($6)))
 		ORDER BY hold_cents DESC, finding_id`, i.Carrier, i.InvoiceNo, i.Account, i.Currency, int64(reconcile.HoldAll), sourceRows, numbers)
 	findings, err := pgx.CollectRows(rows, record.Scan)
 	for _, f := range findings {
-		if f.Kind == reconcile.SmallDifferences {
+		if f.Kind.OfManyParcels() {
 			err = cmp.Or(err, s.eachParcel(ctx, f, numbers, 0, func(p Parcel) error {
 				page.markParcel(f, p)
 				return nil
@@ -93,9 +93,11 @@ func (page markedPage) mark(f reconcile.Finding) {
 	if at := slices.IndexFunc(page, func(l MarkedLine) bool { return l.Kind == invoice.Tax && l.Cents >= tax && l.sameParcel(f) }); at >= 0 && tax > 0 {
 		page[at].Marks, tax = append(page[at].Marks, Mark{Finding: f, Cents: tax}), 0
 	}
+	// A charge whose refund is merely awaited is paid for now, and can be disputed like that of a live label.
+	isAwaited := f.Severity == reconcile.Info && (f.State == reconcile.New || f.State == reconcile.Open)
 	add := func(at int, open, questioned int64) {
 		if at >= 0 && questioned > 0 {
-			whole := f.Expected.Cents == 0 || questioned >= page[at].Cents
+			whole := (f.Expected.Cents == 0 || questioned >= page[at].Cents) && !isAwaited
 			page[at].Marks, tax = append(page[at].Marks, Mark{f, open, tax, whole}), 0
 		}
 	}
@@ -116,16 +118,22 @@ func (page markedPage) mark(f reconcile.Finding) {
 	}
 }
 
-// markParcel marks a parcel's share of a finding about many. The share has no line, so the mark goes on the line of the cause's
-// kind, or else on the parcel's first charge.
+// markParcel marks a parcel's share of a finding about many. The share names no line, so the mark goes on the likeliest of the
+// parcel's charges: one of the share's amount, one of its cause's kind, or the first. An account's charges need that amount.
 func (page markedPage) markParcel(f reconcile.Finding, p Parcel) {
-	isCharge := func(l MarkedLine) bool { return l.TrackingNo == p.TrackingNo && l.Cents > 0 }
-	at := slices.IndexFunc(page, func(l MarkedLine) bool { return isCharge(l) && string(l.Kind) == string(p.Cause) })
-	if at < 0 {
-		at = slices.IndexFunc(page, isCharge)
+	kind, parts := invoice.Kind(p.Cause), *cmp.Or(f.Parts, new(reconcile.Parts))
+	if at := slices.IndexFunc(parts, func(part reconcile.Part) bool { return part.Cause == string(p.Cause) }); at >= 0 && p.Cause.Unquoted() {
+		kind = parts[at].Kind
 	}
-	if at >= 0 {
-		page[at].Marks = append(page[at].Marks, Mark{Finding: f, Cents: p.DifferenceCents - p.CreditedCents})
+	for _, isLikely := range []func(MarkedLine) bool{
+		func(l MarkedLine) bool { return l.Cents == p.DifferenceCents && !l.isMarkedBy(f) },
+		func(l MarkedLine) bool { return l.TrackingNo != "" && l.Kind == kind },
+		func(l MarkedLine) bool { return l.TrackingNo != "" },
+	} {
+		if at := slices.IndexFunc(page, func(l MarkedLine) bool { return l.TrackingNo == p.TrackingNo && l.Cents > 0 && isLikely(l) }); at >= 0 {
+			page[at].Marks = append(page[at].Marks, Mark{Finding: f, Cents: p.DifferenceCents - p.CreditedCents})
+			return
+		}
 	}
 }
 
