@@ -80,6 +80,9 @@ func (a *audit) approvedOf(c *Charge) (charged *posting, approved int64) {
 		for _, p := range filter(a.postings, func(p *posting) bool { return p.questioned > 0 && p.lines[0].invoiceKey() == c.invoiceKey() }) {
 			approved -= p.questionedTax
 		}
+		if at := slices.IndexFunc(a.postings, func(p *posting) bool { return p.cause == CauseTaxRate && slices.Contains(p.lines, c) }); at >= 0 {
+			approved -= a.postings[at].amount // The invoice's finding has that part.
+		}
 		return new(posting), approved
 	}
 	i := slices.IndexFunc(a.postings, func(p *posting) bool { return slices.Contains(p.lines, c) })

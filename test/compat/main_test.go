@@ -86,6 +86,7 @@ func TestReleases(t *testing.T) {
 			{"UnstoredLabel", testUnstoredLabel, "4a24100c"},
 			{"Departures", testDepartures, "4a24100c"},
 			{"ImportVAT", testImportVAT, "4a24100c"},
+			{"GroundsOnPaidInvoices", testGroundsOnPaidInvoices, "4a24100c"},
 			{"Windows1252", testWindows1252, "4a24100c"},
 			{"FileWithoutCurrency", testFileWithoutCurrency, "4a24100c"},
 			{"InterruptedImport", testInterruptedImport, "4a24100c"},

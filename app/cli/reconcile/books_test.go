@@ -118,7 +118,7 @@ func TestTaxAndFeesOfAWholeInvoice(t *testing.T) {
 	config := b.nightlyConfig("")
 	b.bill("VAT", "2015-03-09", "freight 1 100.00", "freight 2 150.00", "invoice_level - 50.00", "tax - 60.00")
 	b.bill("BIG", "2015-03-10", "invoice_level - 5000.00", "invoice_level - 30.00")
-	b.bill("SPLIT", "2015-03-11", "invoice_level - 200.00", "invoice_level 1 200.00")
+	b.bill("SPLIT", "2015-03-11", "invoice_level - 200.01", "invoice_level - 199.99")
 	b.bill("TAX", "2015-03-12", "tax - 900.00")
 	for night := 12; night <= 13; night++ { // The second night has the invoices' sums from the checkpoint.
 		b.nightly(config, night)

@@ -381,7 +381,7 @@ func TestAPaymentFixesWhatItReliedOn(t *testing.T) {
 func TestAnyChargeCanBeDisputed(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
-	b.buy(label{n: 1, cents: 3000})
+	b.export(b.buy(label{n: 1, cents: 3000}))
 	b.buy(label{n: 2, cents: 3000})
 	b.buy(label{n: 3, cents: 1000})
 	b.bill("I1", "2015-03-09", "freight 1 30.00", "address_correction 1 7.00", "duty 1 800.00", "freight 2 30.00", "freight 3 10.00")

@@ -115,6 +115,13 @@ func (b *bundle) buy(l label) label {
 	return l
 }
 
+// export gives a label's order a customs declaration of 1,000.00.
+func (b *bundle) export(l label) {
+	b.t.Helper()
+	testdb.Exec(b.t, b.pool, `UPDATE label_intents SET request = $2 WHERE intent_id = $1`, l.intentID(), `{
+		"ship_from": {"country": "GB"}, "ship_to": {"country": "US"}, "customs": {"currency": "USD", "items": [{"quantity": 1, "unit_value_cents": 100000}]}}`)
+}
+
 func key(n int) string { return fmt.Sprintf("label:%d:1:v1", 1000+n) }
 
 // intent inserts an intent that is not final; buy makes it so.

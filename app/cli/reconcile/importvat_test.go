@@ -11,7 +11,7 @@ import (
 func withExport(t *testing.T) (b *bundle, config string) {
 	t.Helper()
 	b = setup(t)
-	b.buy(label{n: 1, cents: 5000})
+	b.export(b.buy(label{n: 1, cents: 5000}))
 	b.bill("F", "2015-03-06", "freight 1 50.00", "tax 1 4.00")
 	return b, b.nightlyConfig("")
 }
