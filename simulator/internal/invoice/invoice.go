@@ -24,7 +24,7 @@ type Invoice struct {
 }
 
 // Total returns the total that the invoice states.
-func (i Invoice) Total() int64 {
+func (i *Invoice) Total() int64 {
 	total := i.misstatedCents
 	for _, l := range i.Lines {
 		total += l.Cents
