@@ -15,7 +15,7 @@ import (
 // earlierVersions selects the other contents that count under some names. A file that has faults takes the place only of
 // a version with no more lines, so that it loses nothing that was read.
 const earlierVersions = `
-	SELECT name, sha256, max((reading ->> 'Bytes')::bigint)
+	SELECT name, sha256, max((reading ->> 'Bytes')::bigint), sum(lines)::bigint
 	FROM invoice_files
 	WHERE name = ANY ($1) AND sha256 <> $2 AND NOT superseded AND reading ? 'Bytes'
 	GROUP BY 1, 2 HAVING NOT $3 OR sum(lines) <= $4`

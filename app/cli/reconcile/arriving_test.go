@@ -30,13 +30,11 @@ func TestACompletedFileReplacesTheOneThatWasArriving(t *testing.T) {
 	fmt.Fprint(w, log)
 	require.NoError(t, w.Close())
 	for name, versions := range map[string][]string{
-		"CutInANumber":   {log[:len(log)-5], log},
-		"CutInARow":      {log[:len(log)-30], log},
-		"CutInTheHeader": {log[:20], log},
-		"Empty":          {"", log},
-		"SentAgain":      {log, log[:len(log)-5], log},
-		"Gzip":           {packed.String()[:packed.Len()-20], packed.String()},
-		"Zip":            {zipOf(t, log)[:100], zipOf(t, log)},
+		"CutInANumber": {log[:len(log)-5], log},
+		"CutInARow":    {log[:len(log)-30], log},
+		"SentAgain":    {log, log[:len(log)-5], log},
+		"Gzip":         {packed.String()[:packed.Len()-20], packed.String()},
+		"Zip":          {zipOf(t, log)[:100], zipOf(t, log)},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -96,4 +94,14 @@ constants: {carrier: acme, account: "620011223", currency: USD, kind: freight, i
 			}
 		})
 	}
+}
+
+func TestAFileThatWasCutInItsHeaderStillNeedsReview(t *testing.T) {
+	t.Parallel()
+	b := withParcels(t, "easypost", 3, 645, "USD")
+	config := b.nightlyConfig("")
+	b.file("log.csv", paymentLog()[:70])
+	b.nightly(config, 10)
+	b.file("log.csv", paymentLog())
+	require.Equal(t, exitInput, b.nightly(config, 11).status, "the later file may be another one")
 }
