@@ -9,9 +9,10 @@ import (
 
 // creditSign records how a credit note is printed.
 type creditSign struct {
-	// negative is true if its total has a minus sign or, if it states no total, any of its shipments has one.
-	negative bool
-	stated   bool
+	// stated is true if it has a total, and positive if that total is above 0.
+	stated, positive bool
+	// plus and minus are true if any of its shipments has that sign.
+	plus, minus bool
 }
 
 // maxCreditNotes bounds the memory of the signs. Ingestion refuses a file with so many invoices.
@@ -25,18 +26,22 @@ func (b *book) learnSign(r *sheet.Row) {
 		return
 	}
 	number := strings.Clone(r.ID(b.invoiceNo))
-	switch sign := b.credits[number]; {
-	case sign.stated:
-	case strings.EqualFold(r.Text(b.lineType), "I"):
-		// A total of 0 gives nothing back, so its rows keep their signs.
-		b.credits[number] = creditSign{r.HasMinus(b.total) || !strings.ContainsAny(r.Text(b.total), "123456789"), true}
-	default:
-		b.credits[number] = creditSign{negative: sign.negative || r.HasMinus(b.total)}
+	sign, minus := b.credits[number], r.HasMinus(b.total)
+	plus := !minus && strings.ContainsAny(r.Text(b.total), "123456789")
+	if strings.EqualFold(r.Text(b.lineType), "I") {
+		sign.stated, sign.positive = true, plus
+	} else {
+		sign.plus, sign.minus = sign.plus || plus, sign.minus || minus
 	}
+	b.credits[number] = sign
 }
 
-// isUnsignedCredit reports whether an invoice is a credit note that is printed like a bill.
+// isUnsignedCredit reports whether an invoice is a credit note that is printed like a bill. If its shipments are all negative,
+// they stay credits, and a positive total is reported as not adding up.
 func (b *book) isUnsignedCredit(number string) bool {
-	sign, isCredit := b.credits[number]
-	return isCredit && !sign.negative
+	sign := b.credits[number]
+	if sign.stated {
+		return sign.positive && (sign.plus || !sign.minus)
+	}
+	return sign.plus && !sign.minus
 }

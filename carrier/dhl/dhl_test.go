@@ -129,6 +129,7 @@ func TestACreditNoteGivesMoneyBack(t *testing.T) {
 		"UnsignedNoTotal":    {"CN LOB", "S,T1,12,12,,,", "freight -1200/0"},
 		"SignedWithAFee":     {"Credit Note", "I,,-9,,,, S,T1,3,3,,, S,T2,-12,-12,,,", "freight 300/-900, freight -1200/-900"},
 		"SignedNoTotal":      {"Credit Note", "S,T1,3,3,,, S,T2,-12,-12,,,", "freight 300/0, freight -1200/0"},
+		"WrongTotal":         {"Credit Note", "I,,2,,,, S,T1,-12,-12,,,", "freight -1200/200"},
 		"Rebilled":           {"Credit Note", "I,,0.00,,,, S,T1,3,3,,, S,T2,-3,-3,,,", "freight 300/0, freight -300/0"},
 		"PaidWithCreditCard": {"Credit Card Invoice", "I,,12,,,, S,T1,12,12,,,", "freight 1200/1200"},
 	} {
