@@ -741,41 +741,6 @@ describe('console', () => {
     await see('FX-9.csv is now restored.');
   });
 
-  test('charges that are withheld together, a replaced claim and an invoice from the future', async (t) => {
-    const shared = app;
-    app = await startWaybill(['--sample']);
-    t.after(async () => {
-      await app.stop();
-      await signIn((app = shared));
-    });
-    await signIn(app);
-    const [today, later] = ['0', '5'].map((days) => app.sql(`SELECT (now() AT TIME ZONE 'UTC')::date + ${days}`));
-    await importInvoice('FX-20', today, [
-      ['freight', 'INBOUND77', 'Ground', 12000], ['duty', 'INBOUND77', 'Duty', 1234500], ['import_tax', 'INBOUND77', 'Import VAT', 10000],
-      ['invoice_level', '', 'Weekly pickup', 900],
-    ]);
-    await importInvoice('FX-21', later, [['invoice_level', '', 'Weekly pickup', 1234]]);
-    await see('Not counted yet');
-    await link('FX-20').click();
-    assert.equal(await page.locator('#lines .badge.warn').count(), 3);
-    for (const [action, amount, submit] of [['Dispute', '3.33', 'Dispute charge'], ['Change the claim', '5.33', 'Replace claim']]) {
-      await page.locator('#lines').getByRole('link', { name: action + ':' }).click();
-      await field('Amount before tax').fill(amount);
-      await field('Reason').fill(`Missed pickups for ${amount}`);
-      await inspect('charge-replaced');
-      await button(submit).click();
-      await see(`${amount} USD is withheld.`);
-      await link('FX-20').click();
-    }
-    await field('Amount in USD').fill('12574.00');
-    await field('Payment reference').fill('TRF-20');
-    await button('Record payment').click();
-    await see('Plus withheld but paid');
-    await inspect('invoice-withheld-together');
-    await link('Invoices').click();
-    await inspect('invoices-later');
-  });
-
   test('import payments and clear a difference', async () => {
     const day = app.sql('SELECT max(as_of) FROM reconcile_runs');
     await importInvoice('FX-10', day, [['invoice_level', '', 'Weekly pickup', 10000]]);

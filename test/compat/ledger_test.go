@@ -59,7 +59,8 @@ func testLedgerAccountsAreCorrected(t *testing.T, released string) {
 	require.Equal(t, want, balances("2015-03", "2015-04"))
 	require.NotContains(t, b.finance("journal 2015-04"), ",current,")
 
-	require.Contains(t, b.Run(4, "reconcile", "disputes", "add", "I1", "--tracking=T1", "--amount=2.00", "--why=other"), "a claim of 3.33 USD")
+	b.Run(2, "reconcile", "disputes", "add", "I1", "--tracking=T1", "--amount=2.00", "--why=other")
+	require.Equal(t, before, stored(), "the release's claim is not replaced unseen")
 	b.finance("findings ack"+signed+finding("HELD"), "close 2015-05 --actor=ann")
 	require.Equal(t, map[string]int{"duty": 60_00, "import_tax": 100_00, "held": -160_00}, balances("2015-05"))
 }
