@@ -81,7 +81,7 @@ var financeOperations = []operation{
 	},
 	{
 		name: "export after the allocation", says: `,I1,.*,13\.00,open`,
-		never:   `(?i)warning`,
+		never:   `(?i)warning:|Waybill-Warning|unallocated|too low`, // The header always has the column "warnings".
 		command: `reconcile invoices`,
 		api:     `GET /invoices.csv`,
 		console: `GET /exports/invoices.csv`,
