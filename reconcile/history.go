@@ -27,7 +27,7 @@ const (
 
 func (r Rules) historyOf(invoices []*Summed) history {
 	h := history{Rules: r, invoices: slices.SortedFunc(slices.Values(invoices), func(x, y *Summed) int {
-		return cmp.Or(cmp.Compare(x.Date, y.Date), x.InvoiceKey.compare(y.InvoiceKey))
+		return cmp.Or(cmp.Compare(x.Date, y.Date), x.compare(y.InvoiceKey))
 	})}
 	for _, s := range h.invoices {
 		prices := s.Priced

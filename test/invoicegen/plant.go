@@ -63,7 +63,7 @@ const (
 	UnknownCharge Plant = "unknown_charge"
 	// OtherCurrency was bought in another currency than it is billed in: currency_mismatch.
 	OtherCurrency Plant = "other_currency"
-	// Taxed bears a tax of its own: nothing to claim.
+	// Taxed has a tax at a lawful rate: nothing to claim.
 	Taxed Plant = "taxed"
 	// MultiPiece are three parcels of one shipment, each billed: nothing to find.
 	MultiPiece Plant = "multi_piece"

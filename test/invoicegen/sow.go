@@ -310,7 +310,7 @@ func otherCurrency(b *builder) {
 
 func taxed(b *builder) {
 	l := b.buy(b.account())
-	b.bill(l, week(l), append(b.price(l.Cost.Cents), Charge{Tax, b.share(l.Cost.Cents)})...)
+	b.bill(l, week(l), append(b.price(l.Cost.Cents), Charge{Tax, min(b.share(l.Cost.Cents), l.Cost.Cents/4)})...)
 }
 
 func multiPiece(b *builder) {
