@@ -25,7 +25,7 @@ func repeatsOfAccount(lines []*Charge) (repeats []*repeat) {
 		return cmp.Or(cmp.Compare(x.InvoiceDate, y.InvoiceDate), cmp.Compare(len(x.LineNo), len(y.LineNo))) // Line 9 precedes line 10.
 	})
 	for _, equal := range groupBy(candidates, func(c *Charge) key {
-		return key{c.Kind, strings.ToLower(c.Text), c.Reference, c.Amount.Currency, magnitude(c.Amount.Cents)}
+		return key{c.Kind, strings.ToLower(invoice.MaskAccents(c.Text)), c.Reference, c.Amount.Currency, magnitude(c.Amount.Cents)}
 	}) {
 		var standing []*Charge
 		for _, own := range groupBy(equal, (*Charge).invoiceKey) {

@@ -8,7 +8,9 @@ import (
 	"waybill/carrier/invoice"
 )
 
-func sameName(a, b *Charge) bool { return a.Kind == b.Kind && strings.EqualFold(a.Text, b.Text) }
+func sameName(a, b *Charge) bool {
+	return a.Kind == b.Kind && strings.EqualFold(invoice.MaskAccents(a.Text), invoice.MaskAccents(b.Text))
+}
 
 // isLevy is true of a charge that is a percentage of others.
 func isLevy(c *Charge) bool { return c.Kind == invoice.Fuel || isTax(c) }

@@ -107,3 +107,23 @@ func TestAcknowledgingTaxReleasesNoOtherCharge(t *testing.T) {
 	r.Approvals = map[string]reconcile.Stake{first.ID: first.Stake()}
 	require.EqualValues(t, 24_00, moneyOf(judgeParcel(t, r, 12_00, text)).held)
 }
+
+func TestARepeatIsFoundInAFileWhoseAccentsWereNotDecoded(t *testing.T) {
+	t.Parallel()
+	for names, held := range map[[2]string]int64{
+		{"Gebühr – Insel", "Geb\uFFFDhr \uFFFD Insel"}: 2_00,
+		{"GEB\uFFFDHR", "Gebühr"}:                      2_00,
+		{"Gebühr", "Geb\uFFFDhr 2"}:                    0,
+		{"UPS住所", "UPS離島"}:                             0,
+	} {
+		parcel := reconcile.Group{Labels: []reconcile.Label{label()}, Charges: statement(t, "freight 8.40, area 2 | area 2")}
+		parcel.Charges[1].Text, parcel.Charges[2].Text = names[0], names[1]
+		require.Equal(t, held, moneyOf(tolerating(nil).Judge(parcel)).held, names)
+
+		account := reconcile.Group{Charges: statement(t, "invoice_level 2, invoice_level 2")}
+		for i, name := range names {
+			account.Charges[i].Text, account.Charges[i].TrackingNo = name, ""
+		}
+		require.Equal(t, held, moneyOf(tolerating(nil).Judge(account)).held, names)
+	}
+}

@@ -4,11 +4,23 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"unicode"
 	"unicode/utf8"
 )
 
 // Undecoded reports whether text has bytes that are not UTF-8, or the character that a decoder puts in their place.
 func Undecoded(s string) bool { return strings.ContainsRune(s, utf8.RuneError) }
+
+// MaskAccents replaces the characters that a Western code page stores differently from UTF-8. The name of a charge then
+// compares equal in a file that was decoded and in one that was not. Letters of other scripts are kept.
+func MaskAccents(name string) string {
+	return strings.Map(func(r rune) rune {
+		if r >= utf8.RuneSelf && (unicode.Is(unicode.Latin, r) || !unicode.IsLetter(r)) {
+			return '?'
+		}
+		return r
+	}, name)
+}
 
 var (
 	nonASCII = regexp.MustCompile(`[^[:ascii:]]+`)
