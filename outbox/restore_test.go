@@ -263,6 +263,17 @@ func TestRecoveryWithoutLookups(t *testing.T) {
 			r.order(version(first, 2, "key"))
 			require.Equal(t, []recovery.Problem{{Kind: recovery.Duplicate, Parcel: first.Parcel, Carrier: "key", TrackingNo: "T2"}}, r.status().Problems)
 		},
+		"AReturnIsNoSecondLiveLabel": func(t *testing.T, r *restoreRig) {
+			back := version(first, 2, "key")
+			back.Shipment.Return = true
+			r.backUp()
+			r.order(version(first, 1, "key"))
+			r.order(back)
+			r.restore()
+			r.order(version(first, 1, "key"))
+			require.Equal(t, machine.Purchased, r.order(back).State)
+			require.Empty(t, r.status().Problems)
+		},
 		"ASettledLabelVoidsTheExtraOne": func(t *testing.T, r *restoreRig) {
 			r.backUp()
 			r.fail(version(first, 1, "sim"))

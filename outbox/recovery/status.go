@@ -236,6 +236,7 @@ func readProblems(ctx context.Context, db *pgxpool.Pool, id int64, s *Status) er
 			WHERE ri.recovery_id = $1 AND ri.by_key AND l.void_state = 'none' AND EXISTS (
 				SELECT FROM labels AS later
 				WHERE `+query.SameParcel("later", "l")+` AND later.label_version > l.label_version AND later.void_state = 'none'
+					AND is_return(later.intent_id) = is_return(l.intent_id)
 			)
 		)
 		SELECT `+selected.SQL()+`
