@@ -7,12 +7,13 @@ ALTER TABLE archived_orders ADD COLUMN tax_basis jsonb;
 CREATE FUNCTION tax_basis_of(request jsonb) RETURNS jsonb LANGUAGE sql IMMUTABLE
 RETURN CASE WHEN request ? 'ship_from' THEN jsonb_strip_nulls(jsonb_build_object(
     'country', request -> CASE request ->> 'return' WHEN 'true' THEN 'ship_to' ELSE 'ship_from' END -> 'country',
-    'abroad', nullif(request -> 'ship_from' -> 'country' <> request -> 'ship_to' -> 'country', false),
+    'return_from_abroad', nullif(request ->> 'return' = 'true' AND request -> 'ship_from' -> 'country' <> request -> 'ship_to' -> 'country', false),
     'declared_cents', (
         SELECT sum((item ->> 'quantity')::numeric * (item ->> 'unit_value_cents')::numeric)
         FROM jsonb_path_query(request, '$.customs.items[*]') AS item
     ),
     'declared_currency', request -> 'customs' -> 'currency',
+    'customer_pays_duty', nullif(request -> 'customs' ->> 'duties_paid_by' = 'recipient' AND request ->> 'return' IS DISTINCT FROM 'true', false),
     'price_has_tax', nullif(coalesce((request ->> 'revision')::integer, 0) < 4, false)
 )) END;
 

@@ -2286,7 +2286,7 @@ CREATE TRIGGER invoices_take_their_lines AFTER DELETE ON public.invoices REFEREN
 -- outbox/maintenance: Erases an order's personal data in other tables when erased_at is set.
 CREATE TRIGGER label_intents_erase AFTER UPDATE OF erased_at ON public.label_intents FOR EACH ROW WHEN (((old.erased_at IS NULL) AND (new.erased_at IS NOT NULL))) EXECUTE FUNCTION public.erase_order();
 
--- outbox/maintenance: Keeps an order's tax basis when erased_at is set.
+-- outbox/maintenance: Enforces that an order's tax basis outlasts its erasure.
 CREATE TRIGGER label_intents_keep_tax_basis AFTER UPDATE OF erased_at ON public.label_intents FOR EACH ROW WHEN (((old.erased_at IS NULL) AND (new.erased_at IS NOT NULL))) EXECUTE FUNCTION public.keep_tax_basis();
 
 -- internal/derived: Marks an order that ends without a label, or changes after its first call or its end.
@@ -3124,4 +3124,4 @@ CREATE OR REPLACE FUNCTION public.tax_basis_of(request jsonb)
  RETURNS jsonb
  LANGUAGE sql
  IMMUTABLE
-RETURN CASE WHEN (request ? 'ship_from'::text) THEN jsonb_strip_nulls(jsonb_build_object('country', ((request -> CASE (request ->> 'return'::text) WHEN 'true'::text THEN 'ship_to'::text ELSE 'ship_from'::text END) -> 'country'::text), 'abroad', NULLIF((((request -> 'ship_from'::text) -> 'country'::text) <> ((request -> 'ship_to'::text) -> 'country'::text)), false), 'declared_cents', (SELECT sum((((item.item ->> 'quantity'::text))::numeric * ((item.item ->> 'unit_value_cents'::text))::numeric)) AS sum FROM jsonb_path_query(tax_basis_of.request, '$."customs"."items"[*]'::jsonpath) item(item)), 'declared_currency', ((request -> 'customs'::text) -> 'currency'::text), 'price_has_tax', NULLIF((COALESCE(((request ->> 'revision'::text))::integer, 0) < 4), false))) ELSE NULL::jsonb END;
+RETURN CASE WHEN (request ? 'ship_from'::text) THEN jsonb_strip_nulls(jsonb_build_object('country', ((request -> CASE (request ->> 'return'::text) WHEN 'true'::text THEN 'ship_to'::text ELSE 'ship_from'::text END) -> 'country'::text), 'return_from_abroad', NULLIF((((request ->> 'return'::text) = 'true'::text) AND (((request -> 'ship_from'::text) -> 'country'::text) <> ((request -> 'ship_to'::text) -> 'country'::text))), false), 'declared_cents', (SELECT sum((((item.item ->> 'quantity'::text))::numeric * ((item.item ->> 'unit_value_cents'::text))::numeric)) AS sum FROM jsonb_path_query(tax_basis_of.request, '$."customs"."items"[*]'::jsonpath) item(item)), 'declared_currency', ((request -> 'customs'::text) -> 'currency'::text), 'customer_pays_duty', NULLIF(((((request -> 'customs'::text) ->> 'duties_paid_by'::text) = 'recipient'::text) AND ((request ->> 'return'::text) IS DISTINCT FROM 'true'::text)), false), 'price_has_tax', NULLIF((COALESCE(((request ->> 'revision'::text))::integer, 0) < 4), false))) ELSE NULL::jsonb END;

@@ -31,10 +31,12 @@ const (
 	// CauseCredit is any credit or refund, and CauseBeforeSince a charge from before [Rules.Since].
 	CauseCredit      Cause = "credit"
 	CauseBeforeSince Cause = "before_since"
+	// CauseEarlyExtras is a charge from before [Rules.Since] that includes no parcel's price, so no usual price is its ground.
+	CauseEarlyExtras Cause = "before_since_extras"
 	// CauseLabelFee is a reseller's few cents for a label, and CauseParcelFee any other fee that names a label.
 	CauseLabelFee  Cause = "label_fee"
 	CauseParcelFee Cause = "parcel_fee"
-	// CauseDeclared is customs charges that a declaration makes plausible. Those of an unknown order have their kind as the cause.
+	// CauseDeclared is customs charges that a declaration makes plausible. Other customs charges have their kind as the cause.
 	CauseDeclared Cause = "declared_goods"
 	// CauseSharedSurcharge is the part of a surcharge on a whole invoice that is for repeated freight or void labels.
 	CauseSharedSurcharge Cause = "shared_surcharge"

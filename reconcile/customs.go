@@ -1,8 +1,10 @@
 package reconcile
 
 import (
+	"fmt"
 	"slices"
 
+	"waybill/carrier"
 	"waybill/carrier/invoice"
 )
 
@@ -46,24 +48,31 @@ func (a *audit) postCustoms(l *Label, entries []*entry) {
 func (a *audit) postOnGoods(l *Label, charges []*Charge, earlier int64) *posting {
 	currency, total := charges[0].Amount.Currency, earlier+sum(charges).Cents
 	value, declared := l.declared()
-	plausible := inUSCents(value.Cents, value.Currency) + clearanceCharges + lawfulTax("", inUSCents(l.Cost.Cents, l.Cost.Currency))
+	plausible := worth(inUSCents(value.Cents, value.Currency)+clearanceCharges+lawfulTax("", inUSCents(l.Cost.Cents, l.Cost.Currency)), currency)
 	var why Reason
+	var advice string
 	switch {
-	case l.Country != "" && !l.Abroad && !declared:
+	case l.Country != "" && !l.clearsCustoms():
 		why = NotDeclared
-	case declared && total > worth(plausible, currency):
-		why = AboveDeclaredValue
+	case declared && total > plausible:
+		most := carrier.Money{Cents: plausible, Currency: currency}
+		why, advice = AboveDeclaredValue, fmt.Sprintf(aboveDeclaredValue, value.Decimal(), value.Currency, most.Decimal(), most.Currency)
 	case total > a.Limits.customs(currency):
 		why = AboveLimit
-	case !declared:
+	case !declared, l.CustomerPaysDuty:
 		return a.leaveCustomsToInvoice(a.approve(l, charges, Taxes))
 	default:
 		p := a.approve(l, charges, Taxes)
 		p.cause = CauseDeclared
 		return p
 	}
-	return a.question(l, charges, Taxes, aboutLines(TaxOrDuty, Warning, why, charges).nothingExpected())
+	f := aboutLines(TaxOrDuty, Warning, why, charges).nothingExpected()
+	f.Advice = advice
+	return a.question(l, charges, Taxes, f)
 }
+
+const aboveDeclaredValue = "The order declares goods of %s %s, which explains customs charges of up to %s %s on all invoices. " +
+	"Ask the carrier for the customs entry. Acknowledge the finding if the entry is right. Otherwise dispute it."
 
 // leaveCustomsToInvoice is [posting.leaveToInvoice] with a cause for each kind of charge, because each has its own ledger account.
 func (a *audit) leaveCustomsToInvoice(p *posting) *posting {

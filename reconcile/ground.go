@@ -38,11 +38,13 @@ func invoiceLimit(currency string) int64 { return worth(500*dollar, currency) }
 type TaxBasis struct {
 	// Country is that of the shipper, who is the recipient of a return. It is empty if the order is unknown.
 	Country string `json:"country"`
-	// Abroad is true if the sender and the recipient are in different countries.
-	Abroad bool `json:"abroad"`
+	// ReturnFromAbroad is true if the shipper may have to import the parcel, even if the order has no declaration.
+	ReturnFromAbroad bool `json:"return_from_abroad"`
 	// DeclaredCents is the value of the goods. DeclaredCurrency is empty if the order has no customs declaration.
 	DeclaredCents    int64  `json:"declared_cents"`
 	DeclaredCurrency string `json:"declared_currency"`
+	// CustomerPaysDuty is true if the declaration says so. The carrier then bills the shipper only if it cannot collect the duty.
+	CustomerPaysDuty bool `json:"customer_pays_duty"`
 	// PriceHasTax is true if the label's price includes the carrier's tax.
 	PriceHasTax bool `json:"price_has_tax"`
 }
@@ -51,6 +53,9 @@ type TaxBasis struct {
 func (b TaxBasis) declared() (carrier.Money, bool) {
 	return carrier.Money{Cents: b.DeclaredCents, Currency: b.DeclaredCurrency}, b.DeclaredCurrency != ""
 }
+
+// clearsCustoms reports whether the order is known to be one that can have customs charges.
+func (b TaxBasis) clearsCustoms() bool { return b.DeclaredCurrency != "" || b.ReturnFromAbroad }
 
 // taxBasisOf returns an unknown basis for a line without a label.
 func taxBasisOf(l *Label) TaxBasis { return cmp.Or(l, new(Label)).TaxBasis }

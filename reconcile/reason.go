@@ -46,7 +46,7 @@ const (
 	AboveInvoiceLimit  Reason = "above_the_limit_of_the_invoice"
 	BesideThePrice     Reason = "fee_on_top_of_the_price"
 	AboveLawfulRate    Reason = "tax_above_the_lawful_rate"
-	NotDeclared        Reason = "domestic_parcel_without_a_declaration"
+	NotDeclared        Reason = "parcel_without_a_declaration"
 	AboveDeclaredValue Reason = "implausible_for_the_declared_value"
 	CreditAboveCharges Reason = "credited_more_than_was_billed"
 

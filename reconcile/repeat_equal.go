@@ -9,7 +9,9 @@ import (
 )
 
 func sameName(a, b *Charge) bool {
-	return a.Kind == b.Kind && strings.EqualFold(invoice.MaskAccents(a.Text), invoice.MaskAccents(b.Text))
+	// An unfamiliar name counts as brokerage beside duty, so its copy in another row may have another kind.
+	isUnfamiliar := func(c *Charge) bool { return c.Text != "" && (c.Kind == invoice.Unknown || c.Kind == invoice.Brokerage) }
+	return (a.Kind == b.Kind || isUnfamiliar(a) && isUnfamiliar(b)) && strings.EqualFold(invoice.MaskAccents(a.Text), invoice.MaskAccents(b.Text))
 }
 
 // isLevy is true of a charge that is a percentage of others.
@@ -51,8 +53,8 @@ func (s *subject) findEqualCharges(selected func(*Charge) bool) {
 // firstCharge returns the earlier charge that a line of an entry repeats, or nil.
 func (s *subject) firstCharge(c *Charge, e *entry, earlier []*Charge) *Charge {
 	earlier = filter(earlier, func(o *Charge) bool {
-		return o.CostKind() == c.CostKind() && s.counts(o) && s.parcelOf(o) == s.parcelOf(c) && (s.directions[c] == 0 || s.sameDirection(o, c)) &&
-			(s.labelled || int(c.InvoiceDate-o.InvoiceDate) <= s.LateBy())
+		return (o.CostKind() == c.CostKind() || o.Kind != c.Kind && sameName(o, c)) && s.counts(o) && s.parcelOf(o) == s.parcelOf(c) &&
+			(s.directions[c] == 0 || s.sameDirection(o, c)) && (s.labelled || int(c.InvoiceDate-o.InvoiceDate) <= s.LateBy())
 	})
 	if len(earlier) == 0 {
 		return nil

@@ -67,7 +67,7 @@ func (a *audit) allocateTax(lines []*Charge) {
 		basis, charged := taxBasisOf(a.labelOf[lines[0]]), chargedBase(base)
 		excess := excessTax(basis.Country, tax, charged, int64(len(base)))
 		// A parcel that has crossed a border may also have the tax of the other country, which is judged like duty.
-		if _, declared := basis.declared(); !isLevied(tax, net) || len(base) == 0 || excess > 0 && (declared || basis.Abroad) {
+		if !isLevied(tax, net) || len(base) == 0 || excess > 0 && basis.clearsCustoms() {
 			continue
 		}
 		a.postExcessTax(taxes, excess, charged)

@@ -68,6 +68,7 @@ func (a *audit) postExcessTax(taxes []*Charge, excess, base int64) {
 	if excess > 0 {
 		p := &posting{lines: taxes, label: a.labelOf[taxes[0]], bucket: Taxes, disputes: new(posting)}
 		p.amount, p.excess, p.routine, p.cause, p.quote.Cents = excess, excess, excess, CauseTaxRate, base
+		p.shares = []causeShare{{CauseTaxRate, excess, largest(taxes)}}
 		a.postings = append(a.postings, p)
 	}
 }

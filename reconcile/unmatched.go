@@ -95,8 +95,10 @@ func (a *audit) postBeforeSince(charges []*Charge, f Finding) {
 		a.credit(nil, charges, NoLabel, f).anyDate = charges[0].number() != ""
 	case isCustoms:
 		a.leaveCustomsToInvoice(a.post(nil, charges, NoLabel, f))
-	default:
+	case total.Cents > worth(maxResellerFee, total.Currency) && slices.ContainsFunc(charges, isPaidFreight), total.Cents == 0:
 		a.post(nil, charges, NoLabel, f).leaveToInvoice()
+	default:
+		a.post(nil, charges, NoLabel, f).leaveToInvoice().cause = CauseEarlyExtras
 	}
 }
 

@@ -2,6 +2,7 @@ package reconcile
 
 import (
 	"cmp"
+	"fmt"
 	"iter"
 	"slices"
 
@@ -33,6 +34,7 @@ var subjects = [][]Cause{
 	{CauseTaxRate},
 	{Cause(PriceUnknown)},
 	{CauseBeforeSince},
+	{CauseEarlyExtras},
 	{CauseSharedSurcharge},
 	{Cause(InvoiceLevelCharge), Cause(RoundedTotal)},
 	{Cause(TaxOrDuty), Cause(invoice.Duty), Cause(invoice.ImportTax), Cause(invoice.Brokerage), Cause(invoice.Tax)},
@@ -129,13 +131,23 @@ func (v JointVerdict) withholdsDifference(t RoutineTotal) bool {
 
 // questionUnverified withholds a subject in full, so that a claim can list its parcels.
 func (a *audit) questionUnverified(s *Summed, t subjectTotal) {
-	why := AboveInvoiceLimit
-	if t.cause == CauseTaxRate {
-		why = AboveLawfulRate
+	why, advice := AboveInvoiceLimit, ""
+	switch first := t.totals[0]; {
+	case t.cause == CauseTaxRate:
+		why, advice = AboveLawfulRate, fmt.Sprintf(aboveLawfulRate, float64(Prorate(first.Cents, whole, first.Base))/100)
+	case t.cause.isParcelWithoutQuote():
+		advice = aboveUsualPrice
 	}
 	// A parcel's duty and its brokerage have different causes.
 	parcels := slices.MaxFunc(t.totals, func(x, y RoutineTotal) int { return cmp.Compare(x.Count, y.Count) }).Count
 	if p := a.questionTogether(s.Version, s.unverifiedID(t.cause), why, t.totals, parcels); p != nil {
-		p.finding.Kind, p.finding.Cause = Unverified, t.cause
+		p.finding.Kind, p.finding.Cause, p.finding.Advice = Unverified, t.cause, advice
 	}
 }
+
+const (
+	aboveLawfulRate = "The tax is %.2f percentage points above the highest rate in the shipper's country, and that part is withheld. " +
+		"If the rate is right, acknowledge the finding, and Waybill accepts the same excess on the account's other invoices. Otherwise dispute it."
+	aboveUsualPrice = "These parcels have no quote, and the account's usual price does not explain them. Check them against your contract. " +
+		"If you acknowledge the finding, their average becomes part of the usual price. Otherwise dispute it."
+)

@@ -52,13 +52,15 @@ func (a *audit) postVoidCharge(l *Label, lines []*Charge, live []*posting) (post
 	live = filter(live, func(o *posting) bool {
 		return p.finding.Kind == VoidCreditMissing && !o.isCredit && len(o.lines) > 0 && slices.Contains(lines, o.lines[0])
 	})
-	withheld, rest := filter(live, func(o *posting) bool { return o.questioned > 0 }), p.amount
-	for _, o := range withheld {
-		rest -= o.questioned
+	withheld := filter(live, func(o *posting) bool { return o.questioned > 0 })
+	// An amount that finance has accepted must be refunded too, unless finance has also given up the refund of the rest.
+	if waived, ok := a.Approvals[p.finding.ID]; !ok || waived.Amount() > p.amountBeside(withheld) {
+		withheld = slices.DeleteFunc(withheld, func(o *posting) bool { return a.Accepted[o.finding.ID] >= o.questioned })
 	}
-	if rest = max(rest, 0); a.Stored[p.finding.ID] > rest { // A person has decided about the whole charge.
-		withheld, rest = nil, p.amount
+	if a.Stored[p.finding.ID] > p.amountBeside(withheld) { // A person has decided about the whole charge.
+		withheld = nil
 	}
+	rest := p.amountBeside(withheld)
 	p.question(rest)
 	left := p.amount - rest
 	for _, o := range withheld {
@@ -84,6 +86,15 @@ func (a *audit) postVoidCharge(l *Label, lines []*Charge, live []*posting) (post
 	// The parts come first, so that a partial credit reduces what is withheld.
 	a.postings = slices.Insert(a.postings, len(a.postings)-1, posted...)
 	return append(posted, p)
+}
+
+// amountBeside returns the part of a posting that others do not question.
+func (p *posting) amountBeside(others []*posting) int64 {
+	rest := p.amount
+	for _, o := range others {
+		rest -= o.questioned
+	}
+	return max(rest, 0)
 }
 
 // routineOfVoid returns the routine differences in a void label's charge that no credit has returned. They count towards their

@@ -174,8 +174,8 @@ func TestMarkAsCreditedSaysWhatItDid(t *testing.T) {
 func TestDisputeCharge(t *testing.T) {
 	t.Parallel()
 	v := clerk(t)
-	invoice := v.bill("A1", today(), "USD", line{"freight", "TRACK1", 645}, line{"tax", "TRACK1", 129}, line{"freight", "STRAY", 900}, fee(-100))
-	page := v.sees(invoice, "To pay 6.74 USD")
+	invoice := v.bill("A1", today(), "USD", line{"freight", "TRACK1", 645}, line{"tax", "TRACK1", 45}, line{"freight", "STRAY", 900}, fee(-100))
+	page := v.sees(invoice, "To pay 5.90 USD")
 	require.Equal(t, 1, strings.Count(page.body, ">Dispute</a>"), "tax, credits and fully withheld charges have no link")
 	require.NotContains(t, v.signIn(caller.FinanceRead).sees(invoice).body, ">Dispute</a>")
 	form := v.sees(page.linkTo(t, "Dispute"), "Description "+markup, "Billed 6.45 USD")
@@ -191,15 +191,15 @@ func TestDisputeCharge(t *testing.T) {
 	v.refuses(http.StatusNotFound, "no such charge", path, "line", "9", "why", "Lost")
 	v.get(path+"?line=4").requireStatus(t, http.StatusNotFound)
 	v.get(path).requireStatus(t, http.StatusNotFound)
-	v.sees(invoice, "To pay 6.74 USD")
+	v.sees(invoice, "To pay 5.90 USD")
 
 	submission := slices.Concat(charge, []string{"why", markup, "nonce", "same"})
 	finding := v.post(path, submission...).location(t)
-	page = v.sees(finding, "Disputed charge", "The charge is disputed, and 7.74 USD is withheld.", "State Disputed", markup)
+	page = v.sees(finding, "Disputed charge", "The charge is disputed, and 6.90 USD is withheld.", "State Disputed", markup)
 	require.NotContains(t, page.body, "<i>")
 	v.does(path, submission...)
-	require.NotContains(t, v.sees(invoice, "already submitted", "Disputed charge 6.45 USD withheld", "Disputed charge 1.29 USD withheld").body, ">Dispute</a>")
-	v.sees("/disputes", "TRACK1", "7.74 USD")
+	require.NotContains(t, v.sees(invoice, "already submitted", "Disputed charge 6.45 USD withheld", "Disputed charge 0.45 USD withheld").body, ">Dispute</a>")
+	v.sees("/disputes", "TRACK1", "6.90 USD")
 }
 
 func TestCreditThatReversesAChargeOnItsInvoice(t *testing.T) {

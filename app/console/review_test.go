@@ -48,7 +48,7 @@ func TestSmallDifferences(t *testing.T) {
 		v.bought(fmt.Sprint(n), tracking)
 		lines = append(lines, line{"freight", tracking, 645}, line{"accessorial", tracking, 50})
 	}
-	page := v.sees(v.bill("A1", today(), "USD", lines...), "Surcharge: "+markup+" 6 0.00 USD 3.00 USD 3.00 USD reviewed together 3.00 USD")
+	page := v.sees(v.bill("A1", today(), "USD", lines...), "Surcharge: "+markup+" 6 0.00 USD 3.00 USD 3.00 USD in one finding 3.00 USD")
 	require.NotContains(t, page.body, markup)
 	finding := v.decide(reconcile.SmallDifferences, store.Dispute)
 	v.sees(finding, "Parcels 6", "TRACK2 Surcharge: "+markup+" 6.45 USD 0.50 USD")
@@ -62,9 +62,24 @@ func TestEachCauseHasTheSumOfItsOwnLines(t *testing.T) {
 	v.bought("2", "TRACK2")
 	path := v.bill("A1", today(), "USD", line{"freight", "TRACK1", 645}, line{"address_correction", "TRACK1", 2100},
 		line{"residential", "TRACK1", 366}, line{"freight", "TRACK2", 645}, line{"residential", "TRACK2", 366})
-	v.sees(path, "without review: 3.66 USD", "24.66 USD withheld for 2 charges",
+	v.sees(path, "without review: 3.66 USD", "Adjustment 21.00 USD withheld", "Adjustment 3.66 USD withheld",
 		"Address correction 1 0.00 USD 21.00 USD 21.00 USD Residential address 2 3.66 USD 3.66 USD 7.32 USD")
 	v.sees(v.decide(reconcile.Adjustment, store.Acknowledge), ": 3.66 USD", ": 21.00 USD")
 	v.sees(path, "Address correction 1 21.00 USD 0.00 USD 21.00 USD Residential address 2 7.32 USD 0.00 USD 7.32 USD")
 	require.NotContains(t, v.sees("/months/preview?month=2015-03", "The month ends at midnight in UTC for sim.").text(), "Days begin")
+}
+
+func TestTaxAndCustomsFindingsGiveTheirFigures(t *testing.T) {
+	t.Parallel()
+	v := clerk(t)
+	v.bought("2", "TRACK2")
+	v.exec(`UPDATE label_intents SET request = request::jsonb || '{"customs": {"currency": "EUR", "items": [{"quantity": 2, "unit_value_cents": 1000}]}}'
+		WHERE intent_id = (SELECT intent_id FROM labels WHERE tracking_no = 'TRACK2')`)
+	path := v.bill("A1", today(), "USD", line{"freight", "TRACK1", 645}, line{"tax", "TRACK1", 129}, line{"freight", "TRACK2", 645}, line{"duty", "TRACK2", 20000})
+	v.sees(path, "Tax above the lawful rate 1 0.00 USD 0.82 USD")
+	finding := func(kind reconcile.Kind) string {
+		return "/findings/" + v.value(`SELECT finding_id FROM findings WHERE kind = '`+string(kind)+`' AND hold_cents > 0`)
+	}
+	v.sees(finding(reconcile.Unverified), "12.71 percentage points above")
+	v.sees(finding(reconcile.TaxOrDuty), "declares goods of 20.00 EUR, which explains customs charges of up to 71.74 USD")
 }

@@ -13,9 +13,10 @@ import (
 func TestInvoiceThatLostARowHasAWarning(t *testing.T) {
 	t.Parallel()
 	v := clerk(t)
+	v.bought("3", "TRACK3")
 	day := (today() - 3).String()
 	preview, form := v.startMapping("rejected-row.csv",
-		"Invoice,Date,Parcel,Net,VAT\nM1,"+day+",TRACK1,6.45,1.29\nM1,"+day+",TRACK2,abc,1.00\nM2,"+day+",,2.00,0.40\n", "Map columns")
+		"Invoice,Date,Parcel,Net,VAT\nM1,"+day+",TRACK1,6.45,0.45\nM1,"+day+",TRACK2,abc,1.00\nM2,"+day+",TRACK3,6.50,0.45\n", "Map columns")
 	preview = v.submitColumns(preview, form, "every_currency", "USD").location(t)
 	require.NotRegexp(t, `(?i)(amount|net): (amount|net)`, v.sees(preview, "Row 3").text())
 	v.post(preview)
@@ -24,13 +25,13 @@ func TestInvoiceThatLostARowHasAWarning(t *testing.T) {
 	}
 
 	const warning = "1 row of invoice M1 of the account sim could not be read"
-	page := v.sees(path("M1"), "To pay 7.74 USD", warning)
+	page := v.sees(path("M1"), "To pay 6.90 USD", warning)
 	require.NotContains(t, page.text(), "Nothing on this invoice needs review")
 	require.Contains(t, v.sees(page.linkTo(t, "Review the unreadable rows")).body, v.value(`SELECT finding_id FROM findings WHERE kind = 'row_rejected'`))
-	v.sees("/invoices", warning, "7.74 USD May be wrong")
+	v.sees("/invoices", warning, "6.90 USD May be wrong")
 	require.NotContains(t, v.sees(path("M2"), "Nothing on this invoice needs review").text(), "could not be read")
 	export := v.get("/exports/invoices.csv").body
-	require.Regexp(t, `,M1,.*,7\.74,open,unread_rows\n`, export)
+	require.Regexp(t, `,M1,.*,6\.90,open,unread_rows\n`, export)
 	require.Regexp(t, `,M2,.*,open,\n`, export)
 
 	v.decide(reconcile.RowRejected, store.Dispute)
@@ -62,10 +63,10 @@ func TestInvoiceFromTheFutureIsListed(t *testing.T) {
 func TestDisputeFileGivesTheAmountOnTheInvoice(t *testing.T) {
 	t.Parallel()
 	v := clerk(t)
-	v.bill("A1", today()-2, "USD", line{"freight", "TRACK1", 2645}, line{"tax", "TRACK1", 529})
+	v.bill("A1", today()-2, "USD", line{"freight", "TRACK1", 2645}, line{"tax", "TRACK1", 132})
 	v.decide(reconcile.OverBilled, store.Dispute)
-	v.bill("C1", today(), "USD", line{"service_credit", "TRACK1", -500}, line{"tax", "TRACK1", -100})
-	require.Regexp(t, `,18\.00,USD,.*,26\.45,6\.45,.*,3\.00,6\.00\n`, v.get("/exports/disputes.csv?carrier=sim").body)
+	v.bill("C1", today(), "USD", line{"service_credit", "TRACK1", -500}, line{"tax", "TRACK1", -25})
+	require.Regexp(t, `,15\.75,USD,.*,26\.45,6\.45,.*,0\.75,5\.25\n`, v.get("/exports/disputes.csv?carrier=sim").body)
 }
 
 func TestBalanceExplainsAPaidHold(t *testing.T) {

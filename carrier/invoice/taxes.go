@@ -36,7 +36,7 @@ var (
 	phrases = strings.NewReplacer(
 		" goods and services tax ", " gst ", " goods services tax ", " gst ", " goods and service tax ", " gst ",
 		" droits de douane ", " duty ", " merchandise processing fee ", " duty ", " merchandise processing ", " duty ",
-		" harbor maintenance fee ", " duty ")
+		" harbor maintenance fee ", " duty ", " taxe sur la valeur ", " tva ")
 )
 
 // TaxKind classifies the name of a charge by its whole words, for any carrier and country:

@@ -15,7 +15,7 @@ func TestTaxKind(t *testing.T) {
 		invoice.Tax: `Turkey VAT on Freight|VAT|VAT19%|UK V.A.T.|Canada GST/HST|British Columbia PST|Mexico IVA Freight|19,00 % MwSt.|
 			TVA sur transport|BTW 21%|KDV|Moms|ÁFA|НДС 20%|Value Added Tax|State Sales Tax|Goods and Services Tax|sales_tax|VAT Charge|
 			Brokerage GST|Fuel Surcharge VAT|VAT on Disbursement Fee|VAT on Duty and Tax Forwarding Charge|VAT on Import Freight|
-			VAT on Customs Clearance`,
+			VAT on Customs Clearance|Taxe sur la valeur ajoutée`,
 		invoice.Duty: `Duty|Customs Duty|Original Duty|Original VAT|Import VAT|IMPORT EXPORT TAXES|Duties & Taxes Advanced|Duty and Tax|
 			VAT Advanced|Excise Tax|VAT on Duty|Tax on Goods|GST on Imports|Einfuhrumsatzsteuer|Zoll|Droits de douane|TVA à l'importation|
 			Merchandise Processing Fee|Duty Charge`,

@@ -21,15 +21,16 @@ var causeTitles = map[reconcile.Cause]string{
 	reconcile.CauseSeveral:         "Several causes",
 	reconcile.CauseCredit:          "Credits and refunds",
 	reconcile.CauseBeforeSince:     "Shipped before the start date",
+	reconcile.CauseEarlyExtras:     "Corrections and fees for parcels from before the start date",
 	reconcile.CauseLabelFee:        "Reseller's fee for each label",
 	reconcile.CauseParcelFee:       "Fee on a parcel",
 	reconcile.CauseDeclared:        "Customs charges on declared goods",
 	reconcile.CauseSharedSurcharge: "Surcharge on freight that is not owed",
 	reconcile.CauseTaxRate:         "Tax above the lawful rate",
 
-	reconcile.Cause(invoice.Duty):      "Duty without a known declaration",
-	reconcile.Cause(invoice.ImportTax): "Import tax without a known declaration",
-	reconcile.Cause(invoice.Brokerage): "Brokerage without a known declaration",
+	reconcile.Cause(invoice.Duty):      "Duty that no declaration covers",
+	reconcile.Cause(invoice.ImportTax): "Import tax that no declaration covers",
+	reconcile.Cause(invoice.Brokerage): "Brokerage that no declaration covers",
 	reconcile.Cause(invoice.Tax):       "Tax without a charge",
 }
 
@@ -87,7 +88,8 @@ var groupAdvice = map[reconcile.ReviewGroup]string{ //nolint:gosec // G101: a cr
 	"voided_label_scanned":  "Find out why these voided labels were used. Acknowledge the parcels that were shipped, and dispute the charges for any others.",
 	"invoice_level_charge":  "These fees are above their limit, so check them against your contract.",
 	"tax_or_duty":           "No declaration explains these amounts, or they are above their limit, so check them against the customs entries.",
-	"unverified_charges":    "Check these charges against your contract, your country's rate of tax or the customs entries, and dispute any that are wrong.",
+	"unverified_charges": "Check these charges against your contract, your country's rate of tax or the customs entries, and dispute any that are wrong. " +
+		"A rate of tax or a price that you acknowledge is also accepted on the account's other invoices.",
 }
 
 // GroupAdvice says what to do about the findings of a review group.

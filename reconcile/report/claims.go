@@ -192,7 +192,7 @@ func evidence(f reconcile.Finding, voided string) string {
 	case f.Why == reconcile.AboveLawfulRate:
 		return "The tax on this invoice is above the lawful rate"
 	case f.Why == reconcile.NotDeclared:
-		return "This was a domestic shipment: please show the customs entry, or credit the charge"
+		return "This shipment had no customs declaration: please show the customs entry, or credit the charge"
 	case f.Kind == reconcile.Unverified:
 		return "Please show what the charges in the attached list are for, or credit them"
 	case f.Kind == reconcile.BilledRisked:

@@ -56,7 +56,8 @@ var ourLabelAdvice = map[reconcile.Reason]string{
 
 // reasonAdvice applies to findings of any kind that have the reason.
 var reasonAdvice = map[reconcile.Reason]string{
-	reconcile.AboveLimit: "The amount is above its limit in the rules, and is withheld. Acknowledge the finding to approve it, or dispute it.",
+	reconcile.AboveLimit: "The amount is withheld because it exceeds the limit for one parcel, or for all the account fees of one invoice. " +
+		"Acknowledge the finding to approve it, or dispute it.",
 	reconcile.AboveShipmentCost: "The pieces of this shipment are on several invoices, and together cost more than its price. " +
 		"The difference is withheld from the latest of them. Acknowledge the finding if the charge is right. Otherwise dispute it.",
 	reconcile.CreditedTwice: "Someone has already allocated another credit of this amount to the charge. If that credit was for something else, " +
@@ -65,12 +66,8 @@ var reasonAdvice = map[reconcile.Reason]string{
 	reconcile.UnderAnotherNumber: "The second charge has a new tracking number, as a return to sender does. " +
 		"If the parcel came back, acknowledge the finding. Otherwise dispute it.",
 	"corrections_add_up": "Check a sample of the parcels against your own weights and addresses, and acknowledge the finding if they are right.",
-	reconcile.AboveLawfulRate: "The tax is above the highest rate in the shipper's country, so the part above that rate is withheld. " +
-		"If the rate is right, acknowledge the finding, and Waybill accepts that rate on the account's other invoices. Otherwise dispute it.",
-	reconcile.NotDeclared: "The parcel stayed in one country and has no customs declaration, so it should have no customs charges, " +
+	reconcile.NotDeclared: "The order has no customs declaration, so the parcel should have no customs charges, " +
 		"and no tax above the lawful rate. Dispute the finding, unless the carrier shows a customs entry.",
-	reconcile.AboveDeclaredValue: "The customs charges exceed the declared value of the goods and the usual cost of clearance. " +
-		"Ask the carrier for the customs entry. Acknowledge the finding if the entry is right. Otherwise dispute it.",
 	reconcile.BesideThePrice: "The fee is not part of the label's price. If it is withheld, check it against your contract, and then acknowledge or dispute it.",
 	reconcile.BeforeSince:    "No action needed. The parcel was shipped before Waybill's first day.",
 	reconcile.CreditAboveCharges: "The carrier credited more than it billed for this label. If the credit is also for other parcels, " +
@@ -119,7 +116,7 @@ var guides = map[reconcile.Kind]guide{
 	reconcile.Unverified: {
 		title: "Charges that Waybill cannot verify",
 		action: "These charges have no quote, and take the invoice above its limit. Check them against your contract or the customs entries, and then " +
-			"acknowledge or dispute the finding. Freight that you acknowledge becomes part of the account's usual price.",
+			"acknowledge or dispute the finding.",
 		claim: "Charges that our records do not explain",
 	},
 	reconcile.UnderBilled: {

@@ -155,13 +155,26 @@ var groundCases = []struct {
 		numbers := s.ship(10, 6_45, inUS)
 		s.bill(0, "tax", 840_00, numbers[0])
 		s.bill(0, "duty", 999_00, numbers[1:]...)
-	}, review: []string{"tax_or_duty domestic_parcel_without_a_declaration 9831.00"}, approved: "0.00 0.00"},
+	}, review: []string{"tax_or_duty parcel_without_a_declaration 9831.00"}, approved: "0.00 0.00"},
 	{name: "customs on unknown orders", build: func(s *shipper) {
 		numbers := s.ship(10, 6_45, order{})
 		s.bill(0, "tax", 840_00, numbers[0])
 		s.bill(0, "duty", 999_00, numbers[1:]...)
 		s.bill(1, "brokerage", 15_00, s.ship(10, 6_45, order{})...)
 	}, review: []string{"unverified_charges above_the_limit_of_the_invoice 9831.00"}, approved: "150.00 0.00"},
+	{name: "customs within a customs union", currency: "EUR", build: func(s *shipper) {
+		s.bill(0, "duty", 490_00, s.ship(1, 6_45, order{from: "DE", to: "FR"})...)
+	}, review: []string{"tax_or_duty parcel_without_a_declaration 490.00"}},
+	{name: "customs on a return from abroad", build: func(s *shipper) {
+		s.bill(0, "duty", 30_00, s.ship(1, 40_00, order{from: "GB", to: "US", isReturn: true})...)
+		s.bill(0, "duty", 20_00, s.ship(1, 40_00, order{from: "GB", to: "US", isReturn: true, declared: 120_00, dutiesPaidBy: "recipient"})...)
+	}, approved: "30.00 20.00"},
+	{name: "customs that the recipient should pay", build: func(s *shipper) {
+		numbers := s.ship(6, 40_00, order{from: "US", to: "FR", declared: 900_00, dutiesPaidBy: "recipient"})
+		s.bill(0, "duty", 200_00, numbers[0])
+		s.bill(1, "duty", 200_00, numbers[1:]...)
+		s.bill(1, "duty", 200_00, s.ship(5, 40_00, order{from: "US", to: "FR", declared: 900_00, dutiesPaidBy: "sender"})...)
+	}, review: []string{"unverified_charges above_the_limit_of_the_invoice 1000.00"}, approved: "200.00 1000.00"},
 	{name: "customs above the declared value", build: func(s *shipper) {
 		s.bill(1, "duty", 200_00, s.ship(1, 40_00, export)...)
 	}, review: []string{"tax_or_duty implausible_for_the_declared_value 200.00"}},
@@ -196,7 +209,7 @@ var groundCases = []struct {
 	}},
 	{name: "late tax above the lawful rate", currency: "GBP", build: func(s *shipper) {
 		s.bill(1, "tax", 2_60, s.ship(1, 10_00, inGB)...)
-	}, review: []string{"tax_or_duty domestic_parcel_without_a_declaration 2.60"}},
+	}, review: []string{"tax_or_duty parcel_without_a_declaration 2.60"}},
 	{name: "prices that include tax", currency: "EUR", build: func(s *shipper) {
 		s.entry = "fedex"
 		old := s.buy(2, 119_00, order{from: "DE", revision: 3})
@@ -241,6 +254,15 @@ var groundCases = []struct {
 		s.shipEarly(1, 9000_00)
 		s.shipEarly(5, 200_00)
 	}, review: []string{"billed_no_label above_the_limit_in_the_rules 9000.00", "unverified_charges above_the_limit_of_the_invoice 1000.00"}},
+	{name: "tiny charges do not lower the average", build: func(s *shipper) {
+		s.ship(20, 6_45, inUS)
+		s.shipEarly(3, 240_00)
+		s.shipEarly(100, 1)
+	}, review: []string{"unverified_charges above_the_limit_of_the_invoice 720.00"}, approved: "1.00 0.00"},
+	{name: "a correction is no parcel", build: func(s *shipper) {
+		s.ship(20, 6_45, inUS)
+		s.bill(1, "weight", 7_50, s.shipEarly(80, 6_45)...)
+	}, review: []string{"unverified_charges above_the_limit_of_the_invoice 600.00"}, approved: "0.00 516.00"},
 	{name: "a surcharge on freight that is not billed", build: func(s *shipper) {
 		s.bill(1, "freight", 0, s.ship(100, 6_45, inUS)...)
 		s.bill(1, "fuel", 645_00)
@@ -351,4 +373,40 @@ func TestAVoidApprovesNothingMore(t *testing.T) {
 	w.nightly(march + 20 + refundDays)
 	require.Empty(t, w.toReview())
 	require.Empty(t, differences(amounts{}, w.invoiceColumn("held")))
+}
+
+func TestAnAcknowledgedOverchargeIsDueAfterAVoid(t *testing.T) {
+	t.Parallel()
+	for _, voidFirst := range []bool{false, true} {
+		t.Run(fmt.Sprint("void first: ", voidFirst), func(t *testing.T) {
+			t.Parallel()
+			s := newShipper(1, "USD")
+			numbers := s.buy(1, 6_45, inUS)
+			s.bill(0, "freight", 645_00, numbers...)
+			w := reconcileShippers(t, s)
+			steps := []func(){
+				func() {
+					w.reconcile("findings", "ack", w.toReview()[0]["finding_id"], "--why", "heavy", "--actor", "clerk")
+				},
+				func() {
+					testdb.Exec(t, w.pool, `UPDATE labels SET void_state = 'voided', voided_at = $1`, (march+18).at(12, w.zone))
+				},
+			}
+			if voidFirst {
+				slices.Reverse(steps)
+			}
+			for n, step := range steps {
+				step()
+				w.nightly(march + 18 + day(n))
+			}
+			require.Empty(t, w.toReview())
+
+			s.bill(1, "void_credit", -6_45, numbers...)
+			w.deliverNeutral(s, 1)
+			w.nightly(march + 20 + refundDays)
+			require.Equal(t, int64(638_55), w.invoiceColumn("held")["700001-0"])
+			require.Len(t, w.toReview(), 1)
+			require.Equal(t, "void_credit_missing", w.toReview()[0]["kind"])
+		})
+	}
 }

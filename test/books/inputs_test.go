@@ -60,7 +60,9 @@ type order struct {
 	from, to string
 	declared int64 // in US cents, or 0 without a declaration
 	isReturn bool
-	revision int // 0 for the current one
+	// dutiesPaidBy is empty if the order does not say.
+	dutiesPaidBy string
+	revision     int // 0 for the current one
 }
 
 func (o order) request() map[string]any {
@@ -72,7 +74,9 @@ func (o order) request() map[string]any {
 		"return": o.isReturn, "revision": cmp.Or(o.revision, carrier.CurrentRevision),
 	}
 	if o.declared > 0 {
-		request["customs"] = carrier.Customs{Currency: "USD", Items: []carrier.CustomsItem{{Quantity: 2, UnitValueCents: o.declared / 2}}}
+		request["customs"] = carrier.Customs{
+			Currency: "USD", DutiesPaidBy: o.dutiesPaidBy, Items: []carrier.CustomsItem{{Quantity: 2, UnitValueCents: o.declared / 2}},
+		}
 	}
 	return request
 }

@@ -804,10 +804,10 @@ describe('console', () => {
     await importInvoice('FX-WEEK', app.sql("SELECT (now() AT TIME ZONE 'UTC')::date"), shipWeek(5000));
     await link('FX-WEEK').click();
     assert.equal(await textOf(page.locator('#totals')), 'Quoted 60,000.00 USD Billed 66,302.40 USD Difference 6,302.40 USD');
-    assert.match(await textOf(page.locator('#causes tbody')), /^ ?Residential address 615 0.00 USD 2,250.90 USD .* weight or size 155 0.00 USD 1,054.00 USD 240.00 USD reviewed together/);
+    assert.match(await textOf(page.locator('#causes tbody')), /^ ?Residential address 615 0.00 USD 2,250.90 USD .* weight or size 155 0.00 USD 1,054.00 USD 240.00 USD in one finding/);
     await inspect('invoice-causes');
     const invoice = page.url();
-    await link('337.50 USD reviewed together').click();
+    await link('337.50 USD in one finding').click();
     await inspect('finding-parcels');
     await open('findings?invoice=FX-WEEK');
     await button('Decide all').click();
