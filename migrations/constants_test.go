@@ -35,7 +35,7 @@ func TestConstantsAreTheSameInSQL(t *testing.T) {
 	for _, want := range []string{
 		fmt.Sprintf("WHERE parcel_no > first_parcel - %d AND", carrier.MaxPieces), // other_versions
 		fmt.Sprintf("AND o.parcel_no > first_parcel - %d AND", carrier.MaxPieces), // overlapping_intent
-		fmt.Sprintf("::integer, 0) < %d", carrier.Revision4), // tax_basis_of
+		fmt.Sprintf("::integer, 0) < %d", carrier.Revision4),                      // tax_basis_of
 		"void_code = '" + carrier.CodeNothingToRefund + "'",
 		"'waybill', '" + string(audit.Hold) + "'",
 		"end_reason = '" + string(machine.EndCancelled) + "'",

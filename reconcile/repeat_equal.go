@@ -10,7 +10,9 @@ import (
 
 func sameName(a, b *Charge) bool {
 	// An unfamiliar name counts as brokerage beside duty, so its copy in another row may have another kind.
-	isUnfamiliar := func(c *Charge) bool { return c.Text != "" && (c.Kind == invoice.Unknown || c.Kind == invoice.Brokerage) }
+	isUnfamiliar := func(c *Charge) bool {
+		return c.Text != "" && (c.Kind == invoice.Unknown || c.Kind == invoice.Brokerage)
+	}
 	return (a.Kind == b.Kind || isUnfamiliar(a) && isUnfamiliar(b)) && strings.EqualFold(invoice.MaskAccents(a.Text), invoice.MaskAccents(b.Text))
 }
 

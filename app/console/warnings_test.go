@@ -3,6 +3,7 @@ package console
 import (
 	"net/http"
 	"testing"
+	"time"
 
 	"github.com/stretchr/testify/require"
 
@@ -14,6 +15,7 @@ func TestInvoiceThatLostARowHasAWarning(t *testing.T) {
 	t.Parallel()
 	v := clerk(t)
 	v.bought("3", "TRACK3")
+	v.exec(`UPDATE labels SET bought_at = $1`, lastMonth().FirstDay().Start(time.UTC))
 	day := (today() - 3).String()
 	preview, form := v.startMapping("rejected-row.csv",
 		"Invoice,Date,Parcel,Net,VAT\nM1,"+day+",TRACK1,6.45,0.45\nM1,"+day+",TRACK2,abc,1.00\nM2,"+day+",TRACK3,6.50,0.45\n", "Map columns")

@@ -84,6 +84,7 @@ func (p *play) checkIdentities(t *truth, r report) {
 		fromInvoices.add(i.cents("pay"), key, "approved")
 		fromInvoices.add(i.cents("paid"), key, "paid")
 		fromInvoices.add(i.cents("approved_above_quotes"), key, "approved_above_quotes")
+		fromInvoices.add(i.cents("approved_without_quote"), key, "approved_without_quote")
 		fromInvoices.add(i.cents("pay")-i.cents("paid"), key, "to_pay")
 	}
 	for _, a := range r.accruals {

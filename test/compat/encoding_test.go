@@ -62,7 +62,10 @@ func testWindows1252(t *testing.T, released string) {
 
 	b.migrate()
 	for i, step := range []struct{ name, options string }{
-		{"without an encoding", ""}, {"on the next night", ""}, {"with the encoding", "encoding: windows-1252"}, {"without it again", ""},
+		{"without an encoding", ""},
+		{"on the next night", ""},
+		{"with the encoding", "encoding: windows-1252"},
+		{"without it again", ""},
 		{"after the files have gone", ""},
 	} {
 		if step.name == "after the files have gone" {

@@ -17,18 +17,17 @@ func (f *File) Await(ctx context.Context, quiet time.Duration) error {
 	if f.stat == nil || quiet == 0 {
 		return nil
 	}
-	start := time.Now()
-	for waited := false; ; waited = true {
+	for waited := time.Duration(0); ; waited += quiet {
 		info, err := f.stat()
 		if err != nil {
 			return err
 		}
 		// The server's clock may be ahead, so a version that has lasted for one wait is enough too.
-		unchanged := waited && version(info) == f.Version
-		if f.Version = version(info); unchanged || time.Since(info.ModTime()) >= quiet {
+		unchanged := waited > 0 && version(info) == f.Version
+		if f.Version = version(info); unchanged || time.Since(info.ModTime()) >= quiet { //nolint:forbidigo // Files have real times.
 			return nil
 		}
-		if time.Since(start) >= maxArrival {
+		if waited >= maxArrival {
 			return invoice.Unreadable("the file is still arriving, and was not imported: run again when it is complete")
 		}
 		if err := loop.Sleep(ctx, quiet); err != nil {
