@@ -27,7 +27,7 @@ func testGroundsOnPaidInvoices(t *testing.T, released string) {
 	march := b.journalSums("2015-03")
 
 	b.migrate()
-	require.Contains(t, b.nightOf("2015-04-01", 1), " -1000.00 to pay, 1000.00 withheld")
+	require.Contains(t, b.nightOf("2015-04-01", 1), " 0.00 to pay, 1000.00 withheld")
 	require.Equal(t, []string{"over_billed T2 disputed", "over_billed T3 acknowledged", "tax_or_duty T1 new"},
 		b.Query(`SELECT concat_ws(' ', kind, tracking_no, state) FROM findings WHERE hold_cents > 0 AND state <> 'cleared' ORDER BY 1`))
 	b.finance("findings dispute --actor=ann --why=domestic " + idOf("tax_or_duty", "T1"))
