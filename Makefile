@@ -78,11 +78,13 @@ vet: ## Run go vet
 	go vet ./...
 
 # Some suites and the benchmark are older than their lint rules, so only their changes are linted.
+# Git must follow their renames, which it stops doing above a number of files.
 LINT_BASE := d895741
+FOLLOW_RENAMES := GIT_CONFIG_COUNT=1 GIT_CONFIG_KEY_0=diff.renameLimit GIT_CONFIG_VALUE_0=100000
 lint: $(LINT) $(PYTHON_LINT) ## Run the linters
 	$(LINT) run
-	$(LINT) run --new-from-rev=$(LINT_BASE) --build-tags=faultinject,overload,postgresfaults,size ./test/crash ./test/e2e ./app/cli/reconcile ./internal/fault
-	cd bench && $(LINT) run --new-from-rev=$(LINT_BASE)
+	$(FOLLOW_RENAMES) $(LINT) run --new-from-rev=$(LINT_BASE) --build-tags=faultinject,overload,postgresfaults,size ./test/crash ./test/e2e ./app/cli/reconcile ./internal/fault
+	cd bench && $(FOLLOW_RENAMES) $(LINT) run --new-from-rev=$(LINT_BASE)
 	$(PYTHON_LINT)/bin/ruff check --no-cache examples/connector
 	$(PYTHON_LINT)/bin/ruff format --no-cache --diff examples/connector
 	$(PYTHON_LINT)/bin/mypy --strict --python-version=3.10 --cache-dir=/dev/null examples/connector
