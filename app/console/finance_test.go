@@ -282,6 +282,7 @@ func TestDisputes(t *testing.T) {
 	t.Parallel()
 	v := clerk(t)
 	v.sees("/disputes", "No disputes yet")
+	v.exec(`UPDATE label_intents SET request = jsonb_set(request::jsonb, '{ship_from,country}', '"GB"')`) // VAT is 20% there.
 	path := v.bill("A1", today()-1, "USD", line{"freight", "TRACK1", 1645}, line{"tax", "TRACK1", 329})
 	v.bill("A2", today(), "EUR", line{"freight", "STRAY", 900})
 	v.sees("/disputes", "Nothing to claim from sim", "12.00 USD", "2 findings: may be a valid charge", "STRAY")

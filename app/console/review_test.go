@@ -30,7 +30,8 @@ func TestDecideAcrossInvoices(t *testing.T) {
 	seen := v.sees(strays).input(t, "seen")
 	for _, notice := range []string{"Updated 2 findings.", "Updated 0 findings."} {
 		v.does("/findings/groups", append(form, seen)...)
-		v.sees(first, notice, "Nothing on this invoice needs review", "Quoted 6.45 USD Billed 15.45 USD Difference 9.00 USD")
+		page := v.sees(first, notice, "1 unallocated credit", "Quoted 6.45 USD Billed 15.45 USD Difference 9.00 USD")
+		require.NotContains(t, page.text(), "Needs review")
 	}
 	v.exec(`UPDATE findings SET dispute_by = '2030-01-02'`)
 	v.sees("/findings", "All groups: 2 findings", "First due 2030-01-02")

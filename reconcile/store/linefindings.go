@@ -49,9 +49,10 @@ func (s *Store) MarkLines(ctx context.Context, i Invoice, lines []Line) ([]Marke
 	for n, l := range lines {
 		page[n].Line, sourceRows, numbers = l, append(sourceRows, l.Row), append(numbers, l.TrackingNo)
 	}
+	// OFFSET 0 makes the planner use the index of invoice numbers, even with stale statistics.
 	rows, _ := s.db.Query(ctx, `
-		SELECT `+record.Columns+` FROM findings
-		WHERE carrier = $1 AND reconcile_key(invoice_no) = reconcile_key($2) AND reconcile_key(account) = reconcile_key($3) AND currency = $4
+		SELECT `+record.Columns+` FROM (SELECT * FROM findings WHERE reconcile_key(invoice_no) = reconcile_key($2) OFFSET 0) AS findings
+		WHERE carrier = $1 AND reconcile_key(account) = reconcile_key($3) AND currency = $4
 			AND (hold_cents > 0 OR settled OR kind = 'void_credit_missing') AND hold_cents < $5 AND (state <> 'cleared' OR credited_cents > 0)
 			AND (source_row = ANY ($6) OR tracking_no <> '' AND tracking_no = ANY ($7) OR kind IN ('small_differences', 'unverified_charges')
 				OR EXISTS (SELECT FROM jsonb_to_recordset(parts) AS p ("row" integer) WHERE p."row" = ANY ($6)))

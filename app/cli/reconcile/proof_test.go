@@ -46,7 +46,11 @@ func TestTheCommandFindsWhatIsPlanted(t *testing.T) {
 				}))
 			}
 			got := p.run("--carrier="+dialect.Carrier(), "--format=auto", "--as-of="+p.asOf, "--rules="+p.tolerating(dialect))
-			require.Empty(t, got.stderr)
+			if dialect == invoicegen.USPS { // A feed states no total that would show which invoices have lost a row.
+				require.Regexp(t, `^\s*Warning: .* could not be read\.\n.*\n$`, got.stderr)
+			} else {
+				require.Empty(t, got.stderr)
+			}
 			require.Contains(t, []int{exitFindings, exitInput}, got.status)
 			require.Empty(t, invoicegen.Compare(p.want, p.found()), "seeds 0 to %d", *proofSeeds-1)
 			p.nobodyIsNamed(got)
