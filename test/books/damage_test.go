@@ -180,7 +180,11 @@ func (s *specimen) addLaterCharges(p purchase, numbers []string, price []charge)
 		for _, number := range numbers {
 			s.bill(1, number, p.bought, charge{duty, 18_00}, charge{importService, 0}, charge{importFee, 2_50})
 			s.invoices[1].unquoted += 18_00
-			s.invoices[1].excess[p.tracking] += 2_50
+			if s.carrier == fedex || s.carrier == "dhl" { // Their unknown fee beside duty is brokerage.
+				s.invoices[1].unquoted += 2_50
+			} else {
+				s.invoices[1].excess[p.tracking] += 2_50
+			}
 		}
 	case kind == 6 && !s.feed:
 		correct(s.rng.IntN(2), wayBack(undeliverable))
