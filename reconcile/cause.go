@@ -83,8 +83,8 @@ func (c Cause) ReviewGroup() ReviewGroup {
 	return ReviewGroup(c)
 }
 
-// costKind returns the kind under which the amounts of a cause are booked.
-func (c Cause) costKind() invoice.Kind {
+// CostKind returns the kind under which the amounts of a cause are booked.
+func (c Cause) CostKind() invoice.Kind {
 	switch kind := invoice.Kind(c); {
 	case c == CauseTaxRate:
 		return invoice.Tax
@@ -98,7 +98,7 @@ func (c Cause) costKind() invoice.Kind {
 
 // InTaxes reports whether a cause explains a part of the bucket [Taxes]. The cause [TaxOrDuty] has the rest of that bucket.
 func (c Cause) InTaxes() bool {
-	return c == CauseDeclared || classOf(invoice.Line{Kind: c.costKind()}) == classCustoms
+	return c == CauseDeclared || classOf(invoice.Line{Kind: c.CostKind()}) == classCustoms
 }
 
 // CauseOrKind returns the finding's cause. The kind explains a finding that has none.

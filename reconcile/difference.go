@@ -22,6 +22,8 @@ type Difference struct {
 	Quoted, Credited, Tax int64
 	// Late is true if the parcel's freight is not on this invoice.
 	Late bool
+	// RefundID names the finding that awaits a refund of this amount, if the label is void.
+	RefundID string
 }
 
 // listDifferences lists the differences of all postings, with one entry for each invoice, label and cause.

@@ -190,7 +190,7 @@ func (a *audit) questionTogether(v *Version, id string, why Reason, totals []Rou
 	largest := slices.MaxFunc(totals, func(x, y RoutineTotal) int { return cmp.Compare(x.Cents, y.Cents) })
 	c := &Charge{Line: invoice.Line{
 		Source: v.source, Carrier: v.Carrier, Account: v.Account, InvoiceNo: v.InvoiceNo, InvoiceDate: v.Date,
-		Kind: largest.Cause.costKind(), Amount: carrier.Money{Cents: t.Cents, Currency: v.Currency},
+		Kind: largest.Cause.CostKind(), Amount: carrier.Money{Cents: t.Cents, Currency: v.Currency},
 	}}
 	if name, ok := t.Cause.Surcharge(); ok {
 		c.Text = name
@@ -203,7 +203,7 @@ func (a *audit) questionTogether(v *Version, id string, why Reason, totals []Rou
 	if len(totals) > 1 || t.Cause.Unquoted() {
 		f.Parts = new(Parts)
 		for _, part := range totals {
-			*f.Parts = append(*f.Parts, Part{Cause: string(part.Cause), Kind: part.Cause.costKind(), Cents: part.Cents - part.Credited})
+			*f.Parts = append(*f.Parts, Part{Cause: string(part.Cause), Kind: part.Cause.CostKind(), Cents: part.Cents - part.Credited})
 		}
 	}
 	open := t.Cents - t.Credited

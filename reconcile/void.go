@@ -106,7 +106,7 @@ func (p *posting) routineOfVoid() (all []Difference) {
 			returned := min(credited, d.Routine)
 			credited, d.Tax = credited-returned, Prorate(d.Tax, d.Routine-returned, d.Routine)
 			if d.Routine -= returned; d.Routine > 0 {
-				d.Line, d.Cents = p.lines[0], d.Routine
+				d.Line, d.Cents, d.RefundID = p.lines[0], d.Routine, p.finding.ID
 				all = append(all, d)
 			}
 		}

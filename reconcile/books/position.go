@@ -78,6 +78,7 @@ func (p position) addCarrier(ctx context.Context, s *evaluate.Session, r evaluat
 		return invoices[key]
 	}
 	r.Books = true
+	deducted := make(map[string]bool)
 	outcome, err := s.Evaluate(ctx, r, func(f reconcile.Finding) error {
 		observe(f)
 		if f.Accrued() != 0 {
@@ -85,6 +86,9 @@ func (p position) addCarrier(ctx context.Context, s *evaluate.Session, r evaluat
 		}
 		if f.Hold() > 0 || awaitsRefund(f) {
 			of(f.InvoiceKey()).addFinding(f)
+		}
+		if f.Kind.OfManyParcels() {
+			deducted[f.ID] = f.Held() > 0 || f.DisputeStatus() == reconcile.WrittenOff
 		}
 		return nil
 	})
@@ -99,6 +103,12 @@ func (p position) addCarrier(ctx context.Context, s *evaluate.Session, r evaluat
 	}
 	for cost, cents := range outcome.WrittenOff {
 		of(cost.InvoiceKey).writtenOff[expense{cost.Shop, ledger.For(cost.Kind)}] += cents
+	}
+	for _, due := range outcome.RefundsDue {
+		if deducted[due.FindingID] { // The hold or write-off has already deducted this amount from the cost.
+			of(due.InvoiceKey).refundDue[expense{due.Shop, ledger.For(due.Kind)}] -= due.Cents
+			of(due.InvoiceKey).refundDue[expense{due.Shop, ledger.Tax}] -= due.Tax
+		}
 	}
 	for _, payable := range outcome.Payables {
 		of(payable.InvoiceKey).listed = true

@@ -16,6 +16,7 @@ const (
 	causePrefix    = "cause "
 	creditedPrefix = "credited "
 	taxPrefix      = "tax on "
+	refundPrefix   = "refund of "
 )
 
 // These outcomes count the parcels that have routine differences, and those of them whose freight is on another invoice.
@@ -55,6 +56,10 @@ func (e *evaluation) addDifferences(key string, v reconcile.Verdict) {
 			counted = append(counted, p)
 			e.tally.addResult(key, resultKey{Bill: bill, Outcome: outcome}, 0)
 			return true
+		}
+		if d.RefundID != "" && !e.refundsEnded[d.RefundID] {
+			e.tally.addResult(key, resultKey{Bill: bill, Outcome: refundPrefix + string(d.Cause)}, d.Routine)
+			e.tally.addResult(key, resultKey{Bill: bill, Outcome: refundPrefix + taxPrefix + string(d.Cause)}, d.Tax)
 		}
 		if e.tally.addDifference(key, bill, d); d.Routine == 0 || d.Cause.Unquoted() {
 			continue
@@ -121,15 +126,29 @@ func (e *evaluation) explainInvoices(ctx context.Context) error {
 		invoices = append(invoices, e.summed(e.bills[v.InvoiceKey], exempt[v.Canonical()]))
 	}
 	for s, verdict := range e.rules.JudgeTogether(invoices) {
-		causes := e.bills[s.InvoiceKey].causes
-		for i, c := range causes {
-			causes[i].FindingID, causes[i].Grounded = verdict.FindingIDs[c.Cause], verdict.Grounded[c.Cause]
+		b := e.bills[s.InvoiceKey]
+		for i, c := range b.causes {
+			b.causes[i].FindingID, b.causes[i].Grounded = verdict.FindingIDs[c.Cause], verdict.Grounded[c.Cause]
+			e.addRefundsDue(b, b.causes[i])
 		}
 		if err := e.keep(ctx, "", verdict.Verdict, nil); err != nil {
 			return err
 		}
 	}
 	return e.tally.flush(ctx, e.conn, 0)
+}
+
+// addRefundsDue adds the void labels' part of a cause to [Outcome.RefundsDue].
+func (e *evaluation) addRefundsDue(b *bill, c reconcile.CauseTotal) {
+	if c.FindingID == "" {
+		return
+	}
+	due := func(prefix string) int64 {
+		return e.tally.sums[resultKey{Bill: b.id, Outcome: refundPrefix + prefix + string(c.Cause)}].Cents
+	}
+	if cents := due(""); cents != 0 {
+		e.RefundsDue = append(e.RefundsDue, RefundDue{c.FindingID, Cost{b.InvoiceKey, "", c.Cause.CostKind()}, cents, due(taxPrefix)})
+	}
 }
 
 // completeCauses adds the causes that follow from an invoice's totals to those of its parcels, and puts the largest first.

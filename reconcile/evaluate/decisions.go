@@ -38,7 +38,7 @@ var decisionsQuery = `
 // loadDecisions tells the rules which findings must stay as they are, and which held amounts people have approved.
 func (e *evaluation) loadDecisions(ctx context.Context) error {
 	e.rules.Approvals, e.rules.Decided, e.rules.Stored = make(map[string]reconcile.Stake), make(map[string]bool), make(map[string]int64)
-	e.rules.Accepted = make(map[string]int64)
+	e.rules.Accepted, e.refundsEnded = make(map[string]int64), make(map[string]bool)
 	if e.inRanges() {
 		e.findings.source = examinedFirst
 		if err := e.analyze("scope_findings")(ctx); err != nil {
@@ -56,6 +56,9 @@ func (e *evaluation) loadDecisions(ctx context.Context) error {
 			if e.rules.Approvals[s.ID] = s.Covered; s.WrittenOffOn == 0 {
 				e.rules.Accepted[s.ID] = s.Covered.Amount()
 			}
+		}
+		if s.Kind == reconcile.VoidCreditMissing && (s.State == reconcile.Acknowledged || s.State == reconcile.CreditedBack) {
+			e.refundsEnded[s.ID] = true
 		}
 		e.rules.Decided[s.ID] = s.Kind != reconcile.DisputedCharge && (s.Kind != reconcile.VoidCreditMissing || e.claimedEarly(s))
 	}

@@ -68,12 +68,21 @@ type Outcome struct {
 	Costs, Credited, Recorded map[Cost]int64
 	// WrittenOff has the charges, before tax, of the written-off findings that an incremental evaluation of the books omitted.
 	WrittenOff map[Cost]int64
+	// RefundsDue has the amounts that are in a finding about many parcels, and also in a void label's own finding.
+	RefundsDue []RefundDue
 	// SharedWith names the other accounts whose invoices can bill this account's labels.
 	SharedWith []string
 
 	partners store.Partners
 	// unallocated has what is left of each credit, by id, if the evaluation is not saved.
 	unallocated map[string]caveat.Credit
+}
+
+// RefundDue is the part of a finding about many parcels that belongs to void labels whose refund is awaited.
+type RefundDue struct {
+	FindingID string
+	Cost
+	Cents, Tax int64
 }
 
 // evaluation is the state of one evaluation.
@@ -99,6 +108,9 @@ type evaluation struct {
 
 	// tolerances has the tolerances of the other partners that have set any.
 	tolerances map[string]map[invoice.Kind]reconcile.Tolerance
+
+	// refundsEnded has the findings in scope whose refund a person has given up or marked as credited.
+	refundsEnded map[string]bool
 
 	// accounts has the partners' account numbers.
 	accounts []string

@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+
+	"waybill/test/testdb"
 )
 
 // TestEachLedgerAccountKeepsItsLines withholds mixed charges for parcels without labels, and then credits, approves and writes off
@@ -212,4 +214,44 @@ func ledgerOf(rows []row) amounts {
 		ledger.add(r.cents("debit")-r.cents("credit"), ledgerKey(r["account"], r["currency"], r["ledger_account"], r["shop"]))
 	}
 	return ledger
+}
+
+// A void label's small difference can be withheld with those of other parcels while its whole charge is due as a refund.
+func TestAWithheldDifferenceIsNotAlsoARefundDue(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		kind    string
+		actions []string
+		want    amounts
+	}{
+		"withheld":        {want: amounts{"freight": 25_80, "tax": 5_16, "held": 30_00, "receivable": 7_74}},
+		"acknowledged":    {"small_differences", []string{"ack"}, amounts{"freight": 45_80, "tax": 9_16, "receivable": 13_74}},
+		"written off":     {"small_differences", []string{"dispute", "write-off"}, amounts{"freight": 25_80, "tax": 10_16, "write_offs": 25_00, "receivable": 7_74}},
+		"refund given up": {"void_credit_missing", []string{"ack"}, amounts{"freight": 32_25, "tax": 6_45, "held": 30_00}},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := newShipper(1, "GBP")
+			numbers := s.buy(5, 6_45, inGB)
+			s.bill(0, "freight", 11_45, numbers...)
+			s.bill(0, "tax", 2_29, numbers...)
+			w := reconcileShippers(t, s)
+			testdb.Exec(t, w.pool, `UPDATE labels SET void_state = 'voided', voided_at = $1 WHERE tracking_no = $2`, (march+18).at(12, w.zone), numbers[0])
+			w.nightly(march + 18)
+			for _, action := range c.actions {
+				id := testdb.Value[string](t, w.pool, `SELECT finding_id FROM findings WHERE kind = $1`, c.kind)
+				w.reconcile("findings", action, id, "--why=checked")
+			}
+			w.nightly(march + 19)
+			c.want["payable"] = -68_70
+			for _, flags := range [][]string{nil, {"--full"}} {
+				journal, _ := w.reconcile(append([]string{"journal", "2015-03", "--preview"}, flags...)...)
+				got := amounts{}
+				for _, r := range parseTable(t, journal, ',') {
+					got.add(r.cents("debit")-r.cents("credit"), r["ledger_account"])
+				}
+				require.Empty(t, differences(c.want, got), flags)
+			}
+		})
+	}
 }
