@@ -74,8 +74,11 @@ const (
 	// Revision4 leaves the recipient's ZIP+4 code to USPS, and waives USPS's check of the sender's address.
 	Revision4 = 4
 
+	// Revision5 sends USPS product ids wherever the EU's rules apply, and never without the kind of sale.
+	Revision5 = 5
+
 	// CurrentRevision is the newest revision that the adapters can send.
-	CurrentRevision = Revision4
+	CurrentRevision = Revision5
 )
 
 // BilledOnUse reports whether the label may legitimately never appear on the account's invoices:
