@@ -34,8 +34,8 @@ func (w wireImage) read(format carrier.Format) carrierhttp.Parcel {
 
 // convertGIF turns a GIF label upright and converts it to PDF or PNG. Any other content is returned unchanged.
 //
-// UPS's image is 4 by 7 inches at 200 dots per inch. The seventh inch is blank, except for the terms on an export. A PDF
-// continues those on a second page. A PNG has no pages, so it then keeps all seven inches.
+// UPS's image is 4 by 7 inches at 200 dots per inch. The seventh inch is cropped, unless it has the terms of an
+// export. A PDF continues those on a second page. A PNG has no pages, so it then keeps all seven inches.
 func convertGIF(content []byte, format carrier.Format) []byte {
 	size, err := gif.DecodeConfig(bytes.NewReader(content))
 	if err != nil || size.Width*size.Height > labelimage.MaxPixels {

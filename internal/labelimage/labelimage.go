@@ -93,14 +93,14 @@ func indexed(img image.Image) *image.Paletted {
 	return flat
 }
 
-// Crop returns an upright label that is exactly 4 inches wide. It is 6 inches long, unless there is ink below the
-// sixth inch: then it keeps its full length. Crop returns nil if the image does not have a label's shape.
+// Crop returns an upright label that is exactly 4 inches wide. It is 6 inches long, unless there is content below
+// the sixth inch: then it keeps its full length. Crop returns nil if the image does not have a label's shape.
 func Crop(img *image.Gray) *image.Gray {
 	width, height := pageWidth(img.Rect.Dx(), img.Rect.Dy()), img.Rect.Dy()
 	if width == 0 {
 		return nil
 	}
-	if sixInches := width * 3 / 2; !hasInk(img, sixInches) {
+	if sixInches, fiftiethInch := width*3/2, width/200; !hasContent(img, sixInches, fiftiethInch) {
 		height = sixInches
 	}
 	return page(img, 0, height, width, height)
@@ -146,8 +146,28 @@ func row(img *image.Gray, y int) []byte { return img.Pix[y*img.Stride:][:img.Rec
 
 // hasInk reports whether there is ink in the given row or below it.
 func hasInk(img *image.Gray, top int) bool {
-	return slices.ContainsFunc(img.Pix[min(top*img.Stride, len(img.Pix)):], func(level byte) bool { return level < inkLevel })
+	return slices.ContainsFunc(img.Pix[min(top*img.Stride, len(img.Pix)):], isInk)
 }
+
+// hasContent is like [hasInk], but ignores the end of a frame that lies within the tolerance, in pixels, of that row and
+// of the image's sides. UPS's frame ends up to two rows below the sixth inch [recorded].
+func hasContent(img *image.Gray, top, tolerance int) bool {
+	var inFrame bool // The rows are read upwards, so the frame's bottom line comes before its sides.
+	for y := min(top+tolerance, img.Rect.Dy()) - 1; y >= top; y-- {
+		pixels := row(img, y)
+		middle := pixels[tolerance : len(pixels)-tolerance]
+		switch {
+		case !slices.ContainsFunc(middle, isPaper):
+			inFrame = true
+		case slices.ContainsFunc(middle, isInk), !inFrame && slices.ContainsFunc(pixels, isInk):
+			return true
+		}
+	}
+	return hasInk(img, top+tolerance)
+}
+
+func isInk(level byte) bool   { return level < inkLevel }
+func isPaper(level byte) bool { return level >= inkLevel }
 
 // inkRuns counts the separate stretches of ink in a row.
 func inkRuns(pixels []byte) (n int) {

@@ -41,6 +41,44 @@ func TestCropKeepsEveryPixelInPlace(t *testing.T) {
 	require.Equal(t, image.Pt(800, 1400), Crop(paper(800, 1400, image.Rect(5, 1200, 6, 1201))).Rect.Size(), "ink below six inches")
 }
 
+// frame returns the sides and the bottom line of a frame whose last row is end-1.
+func frame(width, end int) []image.Rectangle {
+	line := width * 3 / 800
+	return []image.Rectangle{image.Rect(0, 0, line, end), image.Rect(width-line, 0, width, end), image.Rect(0, end-line, width, end)}
+}
+
+// UPS's frame ends one or two rows below the sixth inch, at 200 dots per inch [recorded].
+func TestAFrameJustBelowSixInchesIsCropped(t *testing.T) {
+	t.Parallel()
+	for _, dpi := range []int{200, 203, 300, 600} {
+		for below := 1; below <= dpi/50; below++ {
+			ink := append(frame(4*dpi, 6*dpi+below), strokes(300, 200)...)
+			label := Crop(paper(4*dpi, 7*dpi, ink...))
+			require.Equal(t, image.Pt(4*dpi, 6*dpi), label.Rect.Size(), "%d rows at %d dpi", below, dpi)
+			require.True(t, bytes.Equal(paper(4*dpi, 6*dpi, ink...).Pix, label.Pix), "%d rows at %d dpi", below, dpi)
+		}
+		require.Equal(t, 7*dpi, Crop(paper(4*dpi, 7*dpi, frame(4*dpi, 6*dpi+dpi/50+1)...)).Rect.Dy(), "a longer frame at %d dpi", dpi)
+	}
+	require.Equal(t, 1200, Crop(paper(800, 1202, frame(800, 1202)...)).Rect.Dy(), "the image ends with the frame")
+}
+
+func TestContentNearTheFrameIsKept(t *testing.T) {
+	t.Parallel()
+	for name, ink := range map[string][]image.Rectangle{
+		"terms ten rows lower":        append(frame(800, 1202), strokes(1211, 14)...),
+		"text that touches the line":  append(frame(800, 1202), strokes(1202, 1)...),
+		"text inside the frame":       append(frame(800, 1204), strokes(1187, 14)...),
+		"text without a frame":        strokes(1188, 14),
+		"the end of a barcode":        strokes(1002, 200),
+		"a dot in the corner":         {image.Rect(0, 1200, 1, 1201)},
+		"a dot below the frame":       append(frame(800, 1202), image.Rect(799, 1203, 800, 1204)),
+		"a line to sign on":           {image.Rect(100, 1200, 700, 1202)},
+		"white text on a black field": {image.Rect(0, 1180, 400, 1203), image.Rect(402, 1180, 800, 1203)},
+	} {
+		require.Equal(t, 1400, Crop(paper(800, 1400, ink...)).Rect.Dy(), name)
+	}
+}
+
 func TestCropRefusesOtherShapes(t *testing.T) {
 	t.Parallel()
 	for name, size := range map[string]image.Point{"letter": {816, 1056}, "A4": {794, 1123}, "3 by 7 inches": {900, 2100}, "empty": {}} {
@@ -50,7 +88,7 @@ func TestCropRefusesOtherShapes(t *testing.T) {
 
 func TestTextBelowSixInchesContinuesOnASecondPage(t *testing.T) {
 	t.Parallel()
-	barcode, frame := strokes(800, 200), []image.Rectangle{image.Rect(0, 1190, 2, 1400), image.Rect(798, 1190, 800, 1400)}
+	barcode, sides := strokes(800, 200), []image.Rectangle{image.Rect(0, 1190, 2, 1400), image.Rect(798, 1190, 800, 1400)}
 	for name, tt := range map[string]struct{ ink, second []image.Rectangle }{
 		"below the line":  {strokes(1300, 14), strokes(120, 14)},
 		"across the line": {strokes(1195, 14), strokes(20, 14)},
@@ -60,7 +98,7 @@ func TestTextBelowSixInchesContinuesOnASecondPage(t *testing.T) {
 		require.True(t, bytes.Equal(paper(800, 1200, barcode...).Pix, pages[0].Pix), name)
 		require.True(t, bytes.Equal(paper(800, 1200, tt.second...).Pix, pages[1].Pix), name)
 	}
-	require.Len(t, Pages(paper(800, 1400, frame...)), 2)
+	require.Len(t, Pages(paper(800, 1400, sides...)), 2)
 }
 
 func TestABarcodeIsNeverCutOrMoved(t *testing.T) {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"image"
 	"image/color"
+	"image/draw"
 	"image/png"
 	"io"
 	"math/rand/v2"
@@ -161,12 +162,15 @@ func TestPDFLaysOutImagesAtTheirActualSize(t *testing.T) {
 	}
 	withTerms := blank(800, 1400)
 	withTerms.SetColorIndex(10, 1392, 1)
+	framed := blank(800, 1400)
+	draw.Draw(framed, image.Rect(0, 1199, 800, 1202), image.Black, image.Point{}, draw.Src)
 	for name, tt := range map[string]struct {
 		img    image.Image
 		isForm bool
 		want   []string
 	}{
 		"blank seventh inch":   {blank(1400, 800), false, []string{"288/0"}},
+		"UPS's frame":          {framed, false, []string{"288/0"}},
 		"ink in the last inch": {withTerms, false, []string{"288/0", "288/0"}},
 		"4x6 form":             {blank(80, 120), true, []string{"288/0"}},
 		"letter form":          {blank(85, 110), true, []string{"612/0"}},

@@ -6,9 +6,11 @@ import (
 	"image"
 	"image/gif"
 	"image/png"
+	"maps"
 	"net/http"
 	"os"
 	"os/exec"
+	"path"
 	"regexp"
 	"slices"
 	"strconv"
@@ -45,9 +47,9 @@ func buyEdited(t *testing.T, set *accounts.Set, kind string, s carrier.Shipment,
 	bought(t, set.Buy(t.Context(), kind, s))
 	exchanges := set.Exchanges()
 	last := exchanges[len(exchanges)-1]
-	for path, value := range fields {
+	for field, value := range fields {
 		var err error
-		last.Response, err = sjson.SetBytes(last.Response, path, value)
+		last.Response, err = sjson.SetBytes(last.Response, field, value)
 		require.NoError(t, err)
 	}
 	set.Intercept(func(r *http.Request) (int, []byte) {
@@ -77,10 +79,14 @@ func printWave(t *testing.T, format carrier.Format, labels ...carrier.Label) (wa
 	return wave
 }
 
+// framedLabel is an ordinary UPS label, whose frame ends two rows below the sixth inch. It is from UPS's test
+// environment, and has no barcode that scans.
+const framedLabel = "../next/ups/label-framed.gif"
+
 // recorded returns a carrier's document.
 func recorded(t *testing.T, name string) string {
 	t.Helper()
-	return string(vendorFile(t, "documents/"+name))
+	return string(vendorFile(t, path.Join("documents", name)))
 }
 
 // No document of EasyPost's was found, and ShipEngine's only recording is ZPL. EasyPost passes on UPS's PNG, so a
@@ -98,6 +104,8 @@ func TestRecordedWaveKeepsItsBarcodes(t *testing.T) {
 		forms             map[string]any
 		pages             []string
 	}{
+		{"ups", framedLabel, upsImage + ".GraphicImage", carrier.PDF, 200, nil, []string{label}},
+		{"ups", framedLabel, upsImage + ".GraphicImage", carrier.PNG, 200, nil, []string{label}},
 		{"ups", "ups-ground-saver.gif", upsImage + ".GraphicImage", carrier.PDF, 200, nil, []string{label}},
 		{"ups", "ups-export.gif", upsImage + ".GraphicImage", carrier.PDF, 200, nil, []string{label, label}},
 		{"ups", "ups-export.gif", upsImage + ".GraphicImage", carrier.PNG, 200, nil, []string{label, label}},
@@ -124,9 +132,7 @@ func TestRecordedWaveKeepsItsBarcodes(t *testing.T) {
 			continue
 		}
 		fields := map[string]any{tt.field: encoded(content)}
-		for path, value := range tt.forms {
-			fields[path] = value
-		}
+		maps.Copy(fields, tt.forms)
 		labels = append(labels, buyEdited(t, set, tt.kind, s, fields))
 	}
 	wave := printWave(t, carrier.PDF, labels...)
@@ -144,10 +150,22 @@ func TestRecordedWaveKeepsItsBarcodes(t *testing.T) {
 			original, dpi = renderPage(t, original, 1, renderDPI), renderDPI
 		}
 		want, got := decodeUpright(t, original), decodeUpright(t, renderPage(t, wave, page, renderDPI))
-		require.InEpsilon(t, barcodeInches(want, dpi), barcodeInches(got, renderDPI), 0.003, tt.file)
-		require.Equal(t, scan(t, want), scan(t, got), tt.file)
+		if tt.file != framedLabel {
+			require.InEpsilon(t, barcodeInches(want, dpi), barcodeInches(got, renderDPI), 0.003, tt.file)
+			require.Equal(t, scan(t, want), scan(t, got), tt.file)
+		}
 		page += len(tt.pages)
 	}
+}
+
+func TestRecordedFramedLabelKeepsItsFirstSixInches(t *testing.T) {
+	t.Parallel()
+	content, s := recorded(t, framedLabel), plain("ups")
+	s.Format = carrier.PNG
+	label := buyEdited(t, accounts.Start(t), "ups", s, map[string]any{upsImage + ".GraphicImage": encoded(content)})
+	want, got := decodeUpright(t, []byte(content)), decodeUpright(t, label.Document.Content)
+	require.Equal(t, image.Pt(800, 1200), got.Rect.Size())
+	require.True(t, bytes.HasPrefix(want.Pix, got.Pix), "the pixels differ")
 }
 
 func TestRecordedZPLKeepsItsCommands(t *testing.T) {

@@ -84,3 +84,12 @@ func bars(trackingNo string) []image.Rectangle {
 	}
 	return rects
 }
+
+// upsFrame returns the frame of a UPS label that is 4 inches wide. As in UPS's recorded labels, it ends two rows
+// below the sixth inch.
+func upsFrame(width int) []image.Rectangle {
+	end := width*3/2 + 2
+	return []image.Rectangle{
+		image.Rect(0, 0, width, 2), image.Rect(0, 0, 2, end), image.Rect(width-3, 0, width, end), image.Rect(0, end-3, width, end),
+	}
+}

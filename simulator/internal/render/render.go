@@ -97,22 +97,26 @@ func drawPDF(paper ledger.Paper, lines []textLine, rects []image.Rectangle) []by
 }
 
 func printPNG(charge ledger.Record) []byte {
+	rects := bars(charge.TrackingNo)
+	if charge.Order.Paper == ledger.Paper4x7 { // Only UPS's labels have this size.
+		rects = append(rects, upsFrame(pageWidth)...)
+	}
 	var out bytes.Buffer
 	encoder := png.Encoder{CompressionLevel: png.BestSpeed}
-	_ = encoder.Encode(&out, raster(layout(charge), bars(charge.TrackingNo), papers[charge.Order.Paper], image.Pt)) // writing to a buffer cannot fail
+	_ = encoder.Encode(&out, raster(layout(charge), rects, papers[charge.Order.Paper], image.Pt)) // writing to a buffer cannot fail
 	return out.Bytes()
 }
 
-// SidewaysGIF renders the label as UPS does: rotated, and seven inches long. The last inch is blank, except
-// on an export.
+// SidewaysGIF renders the label as UPS does: rotated, framed, and seven inches long. An export has terms
+// below the frame.
 func SidewaysGIF(charge ledger.Record) []byte {
 	lines := layout(charge)
 	if charge.Order.Customs {
-		lines = append(lines, textLine{1230, 1, "SAMPLE TERMS OF CARRIAGE"}, textLine{1360, 1, "END OF TERMS"})
+		lines = append(lines, textLine{1209, 1, "SAMPLE TERMS OF CARRIAGE"}, textLine{1360, 1, "END OF TERMS"})
 	}
 	var out bytes.Buffer
 	turn := func(x, y int) image.Point { return image.Pt(y, 799-x) }
-	_ = gif.Encode(&out, raster(lines, bars(charge.TrackingNo), image.Pt(1400, 800), turn), nil) // writing to a buffer cannot fail
+	_ = gif.Encode(&out, raster(lines, append(bars(charge.TrackingNo), upsFrame(800)...), image.Pt(1400, 800), turn), nil) // writing to a buffer cannot fail
 	return out.Bytes()
 }
 
