@@ -94,7 +94,7 @@ func checkCustoms(p *limits.Problems, s carrier.Shipment) {
 		p.Unless(limits.Specified, item.Quantity <= maxQuantity, at+"/quantity", "must be from 1 to 9999")
 		p.Unless(limits.Specified, item.UnitValueCents > 0, at+"/unit_value_cents", "must be at least 1 for USPS, also for documents")
 		p.Unless(limits.Specified, c.LineValue(item).Cents <= maxLineValueCents, at+"/unit_value_cents", "times the quantity must be less than $1,000,000")
-		if geo.InEU(s.ShipTo.Country) {
+		if sendsProductIDs(s) {
 			checkProductIDs(p, at+"/product_ids/", item.ProductIDs)
 		}
 	}
@@ -104,9 +104,9 @@ func checkProductIDs(p *limits.Problems, at string, ids carrier.ProductIDs) {
 	complete := ids.Merchant != "" && ids.Manufacturer != ""
 	for _, id := range [][2]string{{"merchant", ids.Merchant}, {"manufacturer", ids.Manufacturer}, {"gtin", ids.GTIN}} {
 		if field, value := at+id[0], id[1]; value != "" {
-			p.Unless(limits.Unsupported, complete, field, "is sent to USPS only if the item has both a merchant and a manufacturer id")
-			p.Unless(limits.Malformed, productID(value) != "", field, "must contain a letter or a digit")
+			p.Unless(limits.Unsupported|limits.Recent, complete, field, "is sent to USPS only if the item has both a merchant and a manufacturer id")
+			p.Unless(limits.Malformed|limits.Recent, productID(value) != "", field, "must contain a letter or a digit")
 		}
 	}
-	p.Unless(limits.TooLong, len(productID(ids.Merchant)) <= maxMerchantID, at+"merchant", "must have at most 50 letters and digits")
+	p.Unless(limits.TooLong|limits.Recent, len(productID(ids.Merchant)) <= maxMerchantID, at+"merchant", "must have at most 50 letters and digits")
 }

@@ -81,8 +81,8 @@ func (o *order) addCustomsDetails(s carrier.Shipment) {
 	}
 	importer["contact"] = carrierhttp.Object{"email": usableEmail(s.ShipTo, maxEmail)}
 	o.Customs["importersReference"], o.Customs["incoterm"] = importer, commerceType(s)
-	if !geo.InEU(s.ShipTo.Country) {
-		return // Product identifiers have no meaning elsewhere.
+	if !sendsProductIDs(s) {
+		return
 	}
 	contents, _ := o.Customs["contents"].([]carrierhttp.Object)
 	for i, item := range s.Customs.Items {
@@ -117,11 +117,24 @@ func hasProductIDs(s carrier.Shipment) bool {
 	return s.Customs != nil && slices.ContainsFunc(s.Customs.Items, func(item carrier.CustomsItem) bool { return item.ProductIDs != carrier.ProductIDs{} })
 }
 
+// sendsProductIDs reports whether the request has the items' product ids. USPS refuses them without a [commerceType]
+// (error 160439), and only a sale to the EU has one.
+func sendsProductIDs(s carrier.Shipment) bool {
+	if s.Revision < carrier.Revision5 {
+		return geo.InEU(s.ShipTo.Country)
+	}
+	return commerceType(s) != ""
+}
+
 // commerceType returns the value of USPS's field "incoterm", which says whether goods for the EU are sold
 // to a consumer (1) or a business (2). USPS refuses 1 without product identifiers, so it is then omitted.
 func commerceType(s carrier.Shipment) string {
+	inEU := geo.InPostalEU
+	if s.Revision < carrier.Revision5 {
+		inEU = geo.InEU
+	}
 	switch c := s.Customs; {
-	case !geo.InEU(s.ShipTo.Country) || c.Contents != "merchandise" && c.Contents != "sample":
+	case !inEU(s.ShipTo.Country) || c.Contents != "merchandise" && c.Contents != "sample":
 		return ""
 	case c.Buyer == "business":
 		return "2"

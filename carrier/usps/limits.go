@@ -107,7 +107,6 @@ func (a *Adapter) Limits(s carrier.Shipment) carrier.Limits {
 func limitAbroad(l *carrier.Limits, s carrier.Shipment) {
 	l.Services, l.Features = internationalServices, internationalFeatures
 	l.Address.Phone, l.Address.DigitsOnly = 15, true
-	l.Customs.ProductIDsOptional = !hasProductIDs(s) // All items have them, or none.
 	if pounds, ok := flatRatePoundsAbroad[s.Packaging]; ok {
 		l.MaxWeight = pounds * carrier.Pound
 	}

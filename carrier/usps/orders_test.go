@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/stretchr/testify/require"
+	"github.com/tidwall/gjson"
 
 	"waybill/carrier"
 	"waybill/carrier/carriertest"
@@ -28,6 +29,7 @@ type edit = func(*carrier.Shipment)
 func purchaseOf(key string, edits ...edit) carrier.Purchase {
 	p := goodPurchase()
 	p.CarrierKey, p.Shipment = key, parcelToIllinois()
+	p.Shipment.Revision = carrier.CurrentRevision
 	for _, change := range edits {
 		change(&p.Shipment)
 	}
@@ -64,6 +66,13 @@ func taxID(party string) edit {
 func prepay(s *carrier.Shipment)   { s.Customs.DutiesPaidBy = carrier.Sender }
 func consumer(s *carrier.Shipment) { s.Customs.Buyer = "consumer" }
 func asReturn(s *carrier.Shipment) { s.Return = true }
+
+func contents(kind string) edit { return func(s *carrier.Shipment) { s.Customs.Contents = kind } }
+
+func toReunion(s *carrier.Shipment) {
+	toGermany(s)
+	s.ShipTo.City, s.ShipTo.PostalCode, s.ShipTo.Country, s.ShipTo.Phone = "Saint-Denis", "97400", "RE", "+262262401234"
+}
 
 func toPalau(s *carrier.Shipment) {
 	declare(s)
@@ -105,7 +114,14 @@ func TestRefusesWhatUSPSRefuses(t *testing.T) {
 		"SenderTooLongForAFirm": {[]edit{toGermany, func(s *carrier.Shipment) { s.ShipFrom.Name = strings.Repeat("Dock ", 10) + "Master" }}, "/ship_from/company"},
 		"UnusualEmail":          {[]edit{toGermany, func(s *carrier.Shipment) { s.ShipTo.Email = "o'quill@example.org" }}, ""},
 		"LongMilitaryEmail":     {[]edit{toMilitary, func(s *carrier.Shipment) { s.ShipTo.Email = strings.Repeat("a", 19) + "@example.org" }}, ""},
-		"ConsumerWithoutIDs":    {[]edit{toGermany, consumer}, ""},
+		"ConsumerWithoutIDs":    {[]edit{toGermany, consumer}, "/customs/items/0/product_ids"},
+		"SampleWithoutIDs":      {[]edit{toGermany, consumer, contents("sample")}, "/customs/items/0/product_ids"},
+		"GiftWithoutIDs":        {[]edit{toGermany, consumer, contents("gift")}, ""},
+		"GiftWithIDs":           {[]edit{toGermany, consumer, contents("gift"), identified("SKU1", "M7", "")}, ""},
+		"GiftWithOneID":         {[]edit{toGermany, contents("gift"), identified("SKU1", "", "")}, ""},
+		"ReunionConsumer":       {[]edit{toReunion, consumer, identified("SKU1", "M7", "")}, ""},
+		"ReunionBusiness":       {[]edit{toReunion}, ""},
+		"ReunionWithOneID":      {[]edit{toReunion, identified("SKU1", "", "")}, "/customs/items/0/product_ids/merchant"},
 		"ConsumerWithIDs":       {[]edit{toGermany, consumer, identified("SKU-1/A", "M 7", "12345670")}, ""},
 		"IDsOutsideTheEU":       {[]edit{toCanada, identified("SKU1", "", "")}, ""},
 		"OnlyMerchantID":        {[]edit{toGermany, identified("SKU1", "", "")}, "/customs/items/0/product_ids/merchant"},
@@ -139,14 +155,11 @@ func TestRefusesWhatUSPSIgnores(t *testing.T) {
 func TestCustomsDetailsAreSent(t *testing.T) {
 	t.Parallel()
 	for want, edits := range map[string][]edit{
-		`"importersReference":{"contact":{"email":"zoe@example.org"}}`: {toGermany},
-		`{"contact":{"email":"zoe@example.org"},"reference":"DE1",`:    {toGermany, taxID(carrier.Recipient)},
-		`"importersContact":"zoe@example.org"`:                         {toMilitary},
-		`"customsContentType":"MERCHANDISE","importersReference"`:      {toGermany, consumer},
-		`"incoterm":"2"`:               {toGermany},
-		`"incoterm":"1"`:               {toGermany, consumer, identified("A", "B", "")},
-		`"provinceISOAlpha2Code":"QC"`: {toCanada, prepay},
-		`"shape":"RECTANGLE"`:          {toCanada},
+		`"importersReference":{"contact":{"email":"zoe@example.org"}}`:  {toGermany},
+		`{"contact":{"email":"zoe@example.org"},"reference":"DE1",`:     {toGermany, taxID(carrier.Recipient)},
+		`"importersContact":"zoe@example.org"`:                          {toMilitary},
+		`"provinceISOAlpha2Code":"QC"`:                                  {toCanada, prepay},
+		`"shape":"RECTANGLE"`:                                           {toCanada},
 		`[{"referenceNumber":"REF1"},{"referenceNumber":"#1001 PO 7"}]`: {toCanada},
 		`"europeanUnionProductID":{"merchantProductIdentifier":"SKU1A","nonstandardizedManufacturerProductIdentifier":"M7",` +
 			`"standardizedManufacturerProductIdentifier":"12345670"}`: {toGermany, identified("SKU-1/A", "M 7", "12345670")},
@@ -155,9 +168,36 @@ func TestCustomsDetailsAreSent(t *testing.T) {
 		require.NoError(t, err)
 		require.Contains(t, string(body), want)
 	}
-	body, err := encodeOrder(purchaseOf("", toGermany, consumer))
-	require.NoError(t, err)
-	require.NotContains(t, string(body), "incoterm", "USPS refuses a consumer sale without identifiers")
+}
+
+// An order that was stored before revision 5 may repeat its key, so it keeps the fields that it had.
+func TestProductIDsAreSentWithTheKindOfSale(t *testing.T) {
+	t.Parallel()
+	ids := identified("A", "B", "")
+	for name, tt := range map[string]struct {
+		edits         []edit
+		before, since string
+	}{
+		"Business":        {[]edit{toGermany}, `["2"]`, `["2"]`},
+		"BusinessWithIDs": {[]edit{toGermany, ids}, `["2","A"]`, `["2","A"]`},
+		"Consumer":        {[]edit{toGermany, consumer, ids}, `["1","A"]`, `["1","A"]`},
+		"Sample":          {[]edit{toGermany, consumer, contents("sample"), ids}, `["1","A"]`, `["1","A"]`},
+		"Gift":            {[]edit{toGermany, consumer, contents("gift"), ids}, `["A"]`, `[]`},
+		"ReturnedGoods":   {[]edit{toGermany, contents("return"), ids}, `["A"]`, `[]`},
+		"ReunionConsumer": {[]edit{toReunion, consumer, ids}, `[]`, `["1","A"]`},
+		"ReunionBusiness": {[]edit{toReunion}, `[]`, `["2"]`},
+		"ReunionGift":     {[]edit{toReunion, contents("gift"), ids}, `[]`, `[]`},
+		"Canada":          {[]edit{toCanada, consumer, ids}, `[]`, `[]`},
+	} {
+		for revision, want := range map[int]string{carrier.Revision4: tt.before, carrier.Revision5: tt.since} {
+			p := purchaseOf("", tt.edits...)
+			p.Shipment.Revision = revision
+			body, err := encodeOrder(p)
+			require.NoError(t, err)
+			got := gjson.GetBytes(body, "customsForm.[incoterm,contents.0.europeanUnionProductID.merchantProductIdentifier]")
+			require.Equal(t, want, got.Raw, "%s in revision %d", name, revision)
+		}
+	}
 }
 
 func TestQuotePurchaseAndLookupAgree(t *testing.T) {
@@ -218,7 +258,7 @@ func TestQuotePurchaseAndLookupAgree(t *testing.T) {
 func TestMissingPrepaymentIsFlagged(t *testing.T) {
 	t.Parallel()
 	a, _ := simulated(t, blind)
-	p := purchaseOf("k", toGermany, prepay, taxID(carrier.Sender))
+	p := purchaseOf("k", toGermany, contents("gift"), prepay, taxID(carrier.Sender))
 	p.RequestFormat = carrier.RequestFormat2
 	r := a.Buy(t.Context(), p)
 	require.Equal(t, carrier.Bought, r.Outcome, r.Message)

@@ -13,6 +13,9 @@ var (
 	military    = set("AA AE AP")
 	eu          = set("AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IT LT LU LV MC MT NL PL PT RO SE SI SK")
 
+	// besideEU holds places with their own country code, to which USPS applies its rules for the EU.
+	besideEU = set("AX BL GF GI GP MF MQ RE SM YT")
+
 	// outsideEUVAT matches country and postal code of the Canaries, Ceuta, Melilla, Åland and overseas France.
 	outsideEUVAT = regexp.MustCompile(`^(ES(35|38|51|52)|FI22|FR(97|98[4-8]))`)
 	poBox        = regexp.MustCompile(`(?i)^\s*(p\.? ?o\.? ?(box|b\.?)|post(al| office)? box)\s*(#|no\.?)?\s*\d[\d-]*`)
@@ -26,6 +29,10 @@ func IsFreelyAssociated(code string) bool { return pacific[code] && !territories
 
 // InEU reports whether the country belongs to the EU's customs territory.
 func InEU(country string) bool { return eu[country] }
+
+// InPostalEU reports whether USPS wants the buyer's type and product ids for goods that are sold to the country.
+// It does not decide whether a parcel needs a declaration.
+func InPostalEU(country string) bool { return eu[country] || besideEU[country] }
 
 // IsMilitary reports whether the address is an APO, FPO or DPO address.
 func IsMilitary(a carrier.Address) bool { return a.Country == "US" && military[a.State] }

@@ -114,7 +114,7 @@ func checkItem(l *carrier.Limits, s *carrier.Shipment, item carrier.CustomsItem)
 	p.text("/product_ids/manufacturer", ids.Manufacturer, 64)
 	p.Unless(Malformed, gtinPattern.MatchString(ids.GTIN), "/product_ids/gtin", "must have 8, 12, 13 or 14 digits")
 	if l.Offers(carrier.FeatureProductIDs) && !l.Customs.ProductIDsOptional && commercialToEU(s) && s.Customs.Buyer == "consumer" {
-		p.Unless(Forbidden, ids.Merchant != "" && ids.Manufacturer != "", "/product_ids", "must have merchant and manufacturer for goods sold to consumers in the EU")
+		p.Unless(Forbidden|Recent, ids.Merchant != "" && ids.Manufacturer != "", "/product_ids", "must have merchant and manufacturer for goods sold to consumers in the EU")
 	}
 	return p
 }

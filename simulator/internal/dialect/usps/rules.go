@@ -225,10 +225,16 @@ var customsRules = []rule{
 			return value < 0.01 || value > 999999.99 || item.Get("itemTotalWeight").Num <= 0 || !tariffPattern.MatchString(item.Get("HSTariffNumber").Str)
 		})
 	}},
-	{"", "customsForm.contents.europeanUnionProductID", "It is missing, or holds other characters than letters and digits.", func(f facts) bool {
+	{"160439", "customsForm.incoterm", "It is required with europeanUnionProductID.", func(f facts) bool {
+		return !f.customs.Get("incoterm").Exists() && f.anyItem(func(item gjson.Result) bool { return item.Get("europeanUnionProductID").Exists() })
+	}},
+	{"160440", "customsForm.contents.europeanUnionProductID", "It is required for these contents and this country.", func(f facts) bool {
+		return f.needsProductIDs() && f.anyItem(func(item gjson.Result) bool { return !item.Get("europeanUnionProductID").Exists() })
+	}},
+	{"160441", "customsForm.contents.europeanUnionProductID", "It needs a merchant's and a manufacturer's id, of letters and digits.", func(f facts) bool {
 		return f.anyItem(func(item gjson.Result) bool {
 			ids := item.Get("europeanUnionProductID")
-			return (ids.Exists() || f.customs.Get("incoterm").Str == "1") && !validProductIDs(ids)
+			return ids.Exists() && !validProductIDs(ids)
 		})
 	}},
 	{"", "customsForm.importersReference.contact.email", "It is not an email address of at most 50 characters.", func(f facts) bool {
@@ -236,6 +242,16 @@ var customsRules = []rule{
 		return !emailPattern.MatchString(email) || wire.TooLong(email, 50)
 	}},
 	{"", "customsForm.importersContact", "It is too long.", func(f facts) bool { return wire.TooLong(f.customs.Get("importersContact").Str, 30) }},
+}
+
+// productIDCountries are the EU's members, and the other places for which USPS is reported to require product ids.
+const productIDCountries = "AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IT LT LU LV MC MT NL PL PT RO SE SI SK AX BL GF GI GP MF MQ RE SM YT"
+
+// needsProductIDs is true for goods that are sold in the EU, unless the buyer is declared to be a business.
+func (f facts) needsProductIDs() bool {
+	commercial := wire.OneOf(f.customs.Get("customsContentType").Str, "MERCHANDISE COMMERCIAL_SAMPLE")
+	buyer := f.customs.Get("incoterm").Str
+	return buyer == "1" || buyer != "2" && commercial && f.toCountry(strings.Fields(productIDCountries)...)
 }
 
 func validProductIDs(ids gjson.Result) bool {
