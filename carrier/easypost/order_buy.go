@@ -111,7 +111,10 @@ func (a *Adapter) refundOrder(ctx context.Context, r carrier.VoidRequest) carrie
 		case piece.Code == carrier.CodeNothingToRefund: // The piece is still valid, so the order can still be refused as a whole.
 		case piece.State == carrier.Voided:
 			begun = true
-		case piece.State == carrier.VoidUnknown, !begun:
+		case !begun:
+			return piece
+		case piece.State == carrier.VoidUnknown:
+			piece.Code = carrierhttp.CodePartlyVoided // An unconfirmed refusal must not become the result of the whole order.
 			return piece
 		default:
 			// The shipment is neither void nor usable, so the void stays open.

@@ -3,7 +3,6 @@ package easypost
 import (
 	"context"
 	"errors"
-	"net/http"
 	"time"
 
 	"waybill/carrier"
@@ -57,17 +56,11 @@ func (a *Adapter) foundOrder(q carrier.Query, o pieceOrder) (carrier.Label, erro
 // orderOf reads the order of a multi-piece label. A label that an operator has settled may have the id of a piece.
 func (a *Adapter) orderOf(ctx context.Context, id string) (pieceOrder, error) {
 	if shipmentPattern.MatchString(id) {
-		answer, err := a.client.Get(ctx, nil, "shipments", id)
+		s, err := a.getShipment(ctx, id)
 		if err != nil {
 			return pieceOrder{}, err
 		}
-		if answer.Status != http.StatusOK {
-			return pieceOrder{}, answer.Err()
-		}
-		var s shipment
-		if answer.Decode(&s) {
-			id = s.OrderID.Value
-		}
+		id = s.OrderID.Value
 	}
 	if !orderPattern.MatchString(id) {
 		return pieceOrder{}, errors.New("the label's id is not that of an EasyPost order or of one of its pieces")

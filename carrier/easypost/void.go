@@ -3,6 +3,7 @@ package easypost
 import (
 	"cmp"
 	"context"
+	"errors"
 	"net/http"
 	"time"
 
@@ -55,17 +56,29 @@ func (a *Adapter) refund(ctx context.Context, r carrier.VoidRequest) carrier.Voi
 	if err != nil {
 		return carrierhttp.VoidFailed(err)
 	}
-	result := answer.ConcludeVoid(r, readVoid(answer, r))
-	if result.State != carrier.VoidRefused || answer.Status == http.StatusOK {
-		return result
+	if answer.Status == http.StatusOK { // The response is the shipment, so it needs no confirmation.
+		return answer.ConcludeVoid(r, readVoid(answer, r))
 	}
-	// The refusal stands unless the shipment shows a refund, or an account fault keeps us from reading it.
-	answer, err = a.client.Get(ctx, nil, "shipments", r.LabelID)
-	report := readVoid(answer, r)
-	if shown := answer.ConcludeVoid(r, report); err == nil && (report.Voided || shown.AccountFault != "") {
-		return shown
+	return answer.ConfirmVoid(r, readVoid(answer, r), func() (carrierhttp.LabelState, error) {
+		s, err := a.getShipment(ctx, r.LabelID)
+		if err == nil && givenBack(s.RefundStatus) {
+			return carrierhttp.LabelVoid, nil
+		}
+		return carrierhttp.LabelValid, err
+	})
+}
+
+func (a *Adapter) getShipment(ctx context.Context, id string) (shipment, error) {
+	var s shipment
+	switch answer, err := a.client.Get(ctx, nil, "shipments", id); {
+	case err != nil:
+		return shipment{}, err
+	case answer.Status != http.StatusOK:
+		return shipment{}, answer.Err()
+	case !answer.Decode(&s) || s.ID != id:
+		return shipment{}, errors.New("the carrier's response is not the shipment")
 	}
-	return result
+	return s, nil
 }
 
 // readVoid reads the shipment that a refund is answered with.

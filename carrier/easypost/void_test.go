@@ -24,7 +24,7 @@ func TestRefusedVoidIsLookedAt(t *testing.T) {
 		"RefusedButSubmitted":     {map[string]string{refund: "status 422", show: submitted}, carrier.Voided, 2},
 		"RefusedAndKept":          {map[string]string{refund: "status 422", show: sold}, carrier.VoidRefused, 2},
 		"RefusedAndNotApplicable": {map[string]string{refund: "status 422", show: notApplicable}, carrier.VoidRefused, 2},
-		"RefusedAndNotShown":      {map[string]string{refund: "status 422", show: "status 500"}, carrier.VoidRefused, 2},
+		"RefusedAndNotShown":      {map[string]string{refund: "status 422", show: "status 500"}, carrier.VoidUnknown, 2},
 		"NoSuchShipment":          {nil, carrier.VoidRefused, 2},
 		"ServerError":             {map[string]string{refund: "status 500", show: submitted}, carrier.VoidUnknown, 1},
 	} {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json/jsontext"
-	"errors"
 	"net/http"
 
 	"waybill/carrier"
@@ -21,20 +20,16 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 	if err != nil {
 		return carrierhttp.VoidFailed(err)
 	}
-	result := answer.ConcludeVoid(r, readVoid(answer))
-	if result.State != carrier.VoidRefused {
-		return result
-	}
-	s, err := a.get(ctx, r.LabelID)
-	switch _, fault := errors.AsType[*carrier.AccountError](err); {
-	case fault:
-		return carrierhttp.VoidFailed(err)
-	case err == nil && s.cancelled():
-		return answer.ConcludeVoid(r, carrierhttp.VoidReport{Voided: true})
-	case err == nil && s.State == "generating":
-		return answer.ConcludeVoid(r, carrierhttp.VoidReport{Code: result.Code, Message: "the label can be voided once it is generated"})
-	}
-	return result
+	return answer.ConfirmVoid(r, readVoid(answer), func() (carrierhttp.LabelState, error) {
+		s, err := a.get(ctx, r.LabelID)
+		switch {
+		case s.cancelled():
+			return carrierhttp.LabelVoid, err
+		case s.State == "generating":
+			return carrierhttp.LabelPending, err
+		}
+		return carrierhttp.LabelValid, err
+	})
 }
 
 // readVoid reads the response to a cancellation. A refusal is documented with 400, 404 and 422, always with a code.

@@ -3,7 +3,6 @@ package shipengine
 import (
 	"cmp"
 	"context"
-	"errors"
 	"net/http"
 
 	"waybill/carrier"
@@ -13,8 +12,8 @@ import (
 // reasonAlreadyVoided is how a second void is refused [documented]: what we wanted is so.
 const reasonAlreadyVoided = "label_already_voided"
 
-// Void implements [carrier.Carrier]. ShipEngine also reports a refusal with status 200. After a refusal with another
-// status it reads the label, because such an error has no code for a label that is already void.
+// Void implements [carrier.Carrier]. ShipEngine also reports a refusal with status 200. After a refusal the adapter
+// reads the label, because ShipEngine does not always give the reason.
 func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidResult {
 	if !a.cfg.Capabilities.Void {
 		return carrierhttp.VoidNotOffered()
@@ -26,20 +25,16 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 	if err != nil {
 		return carrierhttp.VoidFailed(err)
 	}
-	result := answer.ConcludeVoid(r, readVoid(answer))
-	if result.State != carrier.VoidRefused || answer.Status == http.StatusOK {
-		return result
-	}
-	w, err := a.getLabel(ctx, carrier.DocumentRequest{LabelID: r.LabelID})
-	switch _, fault := errors.AsType[*carrier.AccountError](err); {
-	case fault:
-		return carrierhttp.VoidFailed(err)
-	case err == nil && w.voided():
-		return answer.ConcludeVoid(r, carrierhttp.VoidReport{Voided: true})
-	case err == nil && w.Status == statusProcessing:
-		return answer.ConcludeVoid(r, carrierhttp.VoidReport{Code: result.Code, Message: "the label can be voided once it is made"})
-	}
-	return result
+	return answer.ConfirmVoid(r, readVoid(answer), func() (carrierhttp.LabelState, error) {
+		w, err := a.getLabel(ctx, carrier.DocumentRequest{LabelID: r.LabelID})
+		switch {
+		case w.voided():
+			return carrierhttp.LabelVoid, err
+		case w.Status == statusProcessing:
+			return carrierhttp.LabelPending, err
+		}
+		return carrierhttp.LabelValid, err
+	})
 }
 
 func readVoid(answer carrierhttp.Answer) carrierhttp.VoidReport {

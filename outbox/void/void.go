@@ -26,6 +26,10 @@ const (
 // A connector may offer them later.
 const codeNotOffered = "not_offered"
 
+// codeUnconfirmed is the code of a refusal that may mean that the label is already void. Adapters report it as an unknown outcome
+// if they cannot read the label.
+const codeUnconfirmed = "refusal_unconfirmed"
+
 // Request moves l to Requested, unless its void is in progress or the carrier has decided it. A refusal is final unless
 // again is true, because callers repeat their request to poll for its result.
 func Request(l *query.Label, again bool) {

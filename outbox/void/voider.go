@@ -30,7 +30,7 @@ const (
 	reasonStopped  = "void_stopped"
 )
 
-// Retries are the attempts of a void. After the last, it is in doubt.
+// Retries are the attempts of a void. After the last, it is in doubt, unless the carrier has refused that attempt.
 var Retries = labeljob.Backoff(time.Hour).For(3 * day)
 
 // Voider works the jobs that void labels. Any number may run at once.
@@ -119,27 +119,46 @@ func (v *Voider) attempt(ctx context.Context, permit labeljob.Permit, p *pending
 			return err
 		}
 	}
-	if result.Code == carrier.CodeNothingToRefund && p.scanned {
-		result = carrier.VoidResult{State: carrier.VoidRefused, Code: string(Scanned), Message: "the carrier bills the label, because it has scanned the parcel"}
-	}
+	result = p.weigh(result, seen)
 	switch result.State {
 	case carrier.Voided:
 		return v.store.record(ctx, p, Voided, reasonAnswered, result)
 	case carrier.VoidRefused:
 		return v.store.record(ctx, p, Refused, reasonAnswered, p.withWindow(permit.Carrier, result))
 	default:
-		return v.fail(ctx, p, p.withWindow(permit.Carrier, result), permit.Counts(ctx, failure))
+		// A refusal counts even if the read that should confirm it was throttled, because the void could otherwise never end.
+		return v.fail(ctx, p, p.withWindow(permit.Carrier, result), result.Code == codeUnconfirmed || permit.Counts(ctx, failure))
 	}
 }
 
-// fail records an attempt with an unknown outcome, and puts the void in doubt if it was the last.
+// weigh corrects the adapter's result with what only the outbox knows.
+func (p *pending) weigh(result carrier.VoidResult, seen sighting) carrier.VoidResult {
+	switch {
+	case result.Code == carrier.CodeNothingToRefund && p.scanned:
+		return carrier.VoidResult{State: carrier.VoidRefused, Code: string(Scanned), Message: "the carrier bills the label, because it has scanned the parcel"}
+	case result.State != carrier.VoidRefused, seen == seenLive:
+	case result.Code == codeNotOffered && p.failures > 0:
+		result.State, result.Message = carrier.VoidUnknown, "the account no longer offers voids, but an earlier attempt may have voided the label"
+	case seen == lookupFailed && result.Code != codeNotOffered:
+		message := "the label may already be void, and could not be looked up; " + result.Code + ": " + result.Message
+		return carrier.VoidResult{State: carrier.VoidUnknown, Code: codeUnconfirmed, Message: message}
+	}
+	return result
+}
+
+// fail records an attempt with an unknown outcome, and ends the void if it was the last.
 func (v *Voider) fail(ctx context.Context, p *pending, result carrier.VoidResult, counts bool) error {
 	cause := fmt.Errorf("voiding label %s: the outcome is unknown (%q)", p.labelID, carrier.Sanitise(result.Code))
 	if !counts {
 		return errors.Join(v.store.recordFailure(ctx, p, p.failures, result), cause)
 	}
 	failures := p.failures + 1
-	if Retries.Spent(failures) {
+	switch {
+	case !Retries.Spent(failures):
+	case result.Code == codeUnconfirmed:
+		result.State = carrier.VoidRefused
+		return v.store.record(ctx, p, Refused, reasonAnswered, result)
+	default:
 		v.cfg.Logger.Warn("the carrier has not confirmed the void; it needs manual review", zap.Stringer("label_id", p.labelID),
 			zap.String("carrier", p.carrier), zap.Int("failures", failures))
 		return v.store.record(ctx, p, InDoubt, reasonGivenUp, result)

@@ -119,18 +119,3 @@ func TestAccountFaultsLeaveAggregatorVoidsOpen(t *testing.T) {
 		require.Equal(t, tt.want, r.AccountFault, tt.body)
 	}
 }
-
-// These vendors refuse a repeated void, so the adapter reads the shipment to tell that from a real refusal.
-func TestARefusalThatCannotBeCheckedLeavesAVoidOpen(t *testing.T) {
-	t.Parallel()
-	for kind, path := range map[string]string{"easypost": "/refund", "easyship": "/cancel"} {
-		set := accounts.Start(t)
-		label := bought(t, set.Buy(t.Context(), kind, plain(kind)))
-		set.WriteSecret(t, "revoked")
-		set.Reload(t)
-		set.Respond(path, http.StatusUnprocessableEntity, []byte(`{"error": {"code": "refused"}}`))
-		r := set.Adapter(kind).Void(t.Context(), carrier.VoidRequest{LabelID: label.ID})
-		require.Equal(t, carrier.VoidUnknown, r.State, kind)
-		require.Equal(t, carrier.BadCredentials, r.AccountFault, kind)
-	}
-}

@@ -42,12 +42,16 @@ func newVoidTrial(t *testing.T, set *accounts.Set, kind string) voidTrial {
 	return voidTrial{set, kind, bought(t, set.Buy(t.Context(), kind, plain(kind)))}
 }
 
+func isVoid(r *http.Request) bool {
+	path := r.URL.Path
+	return r.Method == http.MethodDelete || strings.HasSuffix(path, "/void") || strings.HasSuffix(path, "/cancel") || strings.HasSuffix(path, "/refund")
+}
+
 // requireBody checks the state that a response leads to, for an order with its shipment and for an erased one.
 func (v voidTrial) requireBody(t *testing.T, want carrier.VoidState, status int, body string) (result carrier.VoidResult) {
 	t.Helper()
 	v.set.Intercept(func(r *http.Request) (int, []byte) {
-		path := r.URL.Path
-		if r.Method == http.MethodDelete || strings.HasSuffix(path, "/void") || strings.HasSuffix(path, "/cancel") || strings.HasSuffix(path, "/refund") {
+		if isVoid(r) {
 			return status, []byte(body)
 		}
 		return 0, nil
