@@ -450,6 +450,23 @@ func TestManifestOutcomes(t *testing.T) {
 		require.NotZero(t, m.account.looked[0].Since)
 	})
 
+	t.Run("ALookupRepeatsTheRequest", func(t *testing.T) {
+		t.Parallel()
+		m := setupManifests(t, carrier.ManifestRules{})
+		first := m.buy(func(s *accept.Submission) { s.Shipment.ShipFrom.Street2 = "Dock 2" })
+		second := m.buy()
+		m.buy()
+		m.account.script = append(m.account.script, madeBut(loseResponse))
+		made := m.create()
+		m.change(first, revise.Change{Held: new(true)})
+		m.step()
+		m.change(first, revise.Change{Held: new(false)})
+		m.change(second, revise.Change{Held: new(true)})
+		m.finish(made)
+		require.Equal(t, m.account.sent[0].Shipment, m.account.looked[0].Shipment)
+		require.Equal(t, m.account.sent[0].Parcels, m.account.looked[0].Parcels)
+	})
+
 	t.Run("AMissCountsOnlyAfterTheCallHasEnded", func(t *testing.T) {
 		t.Parallel()
 		m := setupManifests(t, carrier.ManifestRules{})

@@ -53,7 +53,15 @@ func (h handover) form(labels int) carrier.ManifestForm {
 	return res.Forms[0]
 }
 
-func TestScanFormIsRecoveredWithoutItsImage(t *testing.T) {
+func TestManifests(t *testing.T) {
+	t.Parallel()
+	carriertest.RunManifests(t, func(t *testing.T) carriertest.Bench {
+		t.Helper()
+		return newBench(t, simulator.Blind, carrier.Capabilities{})
+	})
+}
+
+func TestScanFormOfAnotherRequestIsRecoveredWithoutItsImage(t *testing.T) {
 	t.Parallel()
 	for _, labels := range []int{1, 2, 6} {
 		h := newHandover(t, labels)
@@ -61,13 +69,34 @@ func TestScanFormIsRecoveredWithoutItsImage(t *testing.T) {
 		require.Equal(t, h.numbers, form.TrackingNos)
 		require.Equal(t, carrier.PDF, form.Document.Format)
 
-		found := h.FindManifest(t.Context(), h.request(labels))
+		other := h.request(labels)
+		other.Shipment.ShipFrom.Street2 = "Dock 2"
+		found := h.FindManifest(t.Context(), other)
 		require.Equal(t, carrier.ManifestCreated, found.Outcome)
 		require.Len(t, found.Forms, 1)
 		require.Equal(t, form.ID, found.Forms[0].ID)
 		require.ElementsMatch(t, h.numbers, found.Forms[0].TrackingNos)
 		require.True(t, found.Forms[0].DocumentLost)
 	}
+}
+
+func TestScanFormIsMadeAtAWarehouseThatUSPSDoesNotKnow(t *testing.T) {
+	t.Parallel()
+	h := newHandover(t, 3)
+	request := h.request(3)
+	request.Shipment.ShipFrom.Street1 = "1 Undeliverable Street"
+	res := h.Manifest(t.Context(), request)
+	require.Equal(t, carrier.ManifestCreated, res.Outcome, res.Message)
+}
+
+func TestScanFormIsFetchedAgainAfterAVoid(t *testing.T) {
+	t.Parallel()
+	h := newHandover(t, 3)
+	form := h.form(3)
+	void := carrier.VoidRequest{LabelID: h.parcels[0].LabelID}
+	h.Void(t.Context(), void)
+	require.Equal(t, carrier.Voided, h.Void(t.Context(), void).State)
+	require.Equal(t, []carrier.ManifestForm{form}, h.FindManifest(t.Context(), h.request(3)).Forms)
 }
 
 func TestLabelsOnAnotherFormDoNotBlockTheRest(t *testing.T) {

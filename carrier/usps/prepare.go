@@ -31,10 +31,12 @@ func (a *Adapter) PrepareOffline(s carrier.Shipment) string {
 // labels of one mailing date.
 func (a *Adapter) Reschedule(s carrier.Shipment) string { return a.mailingDate(s) }
 
-// mailingDate returns the ship date, or the next collection day if that has passed. A shipment without
-// a ship date is mailed MailingDays after today.
-func (a *Adapter) mailingDate(s carrier.Shipment) string {
-	now := a.now(s)
+func (a *Adapter) mailingDate(s carrier.Shipment) string { return a.mailingDateAt(a.cfg.Now(), s) }
+
+// mailingDateAt returns the ship date, or the next collection day if that has passed at t. A shipment without
+// a ship date is mailed MailingDays after t.
+func (a *Adapter) mailingDateAt(t time.Time, s carrier.Shipment) string {
+	now := localTime(t, s)
 	switch {
 	case s.ShipDate == "":
 		return now.AddDate(0, 0, a.cfg.MailingDays).Format(time.DateOnly)

@@ -2,6 +2,7 @@ package usps
 
 import (
 	"context"
+	"encoding/json/v2"
 	"net/http"
 	"regexp"
 	"slices"
@@ -30,8 +31,8 @@ func (*Adapter) ManifestGroup(s carrier.Shipment) (string, bool) {
 // maxFormCalls bounds the requests of one call to Manifest.
 const maxFormCalls = 5
 
-// Manifest implements [carrier.Manifester]. USPS has no lookup, but refuses a label that is on a form and names
-// that form. A repeat therefore recovers the form's number, although not its image.
+// Manifest implements [carrier.Manifester]. USPS has no lookup, but returns a form again if its request is repeated.
+// If another request has put a label on a form, USPS refuses the label and names that form, whose image is then lost.
 //
 // USPS does not say whether a refusal names all such labels or only the first. The rest are therefore sent
 // again in reverse order. If a single error then names the same form, the labels in between are on it too.
@@ -40,7 +41,7 @@ func (a *Adapter) Manifest(ctx context.Context, r carrier.ManifestRequest) carri
 	left := slices.Clone(all)
 	var forms []carrier.ManifestForm
 	for range maxFormCalls {
-		res, listed := a.sendScanForm(ctx, r.Shipment, left)
+		res, listed := a.sendScanForm(ctx, r.Shipment, a.mailingDate(r.Shipment), left)
 		for _, l := range listed {
 			i := slices.IndexFunc(forms, func(f carrier.ManifestForm) bool { return f.ID == l.form })
 			numbers := []string{l.number}
@@ -68,9 +69,16 @@ func (a *Adapter) Manifest(ctx context.Context, r carrier.ManifestRequest) carri
 	return carrier.ManifestResult{Outcome: carrier.ManifestCreated, Forms: forms}
 }
 
-// FindManifest implements [carrier.Manifester] by repeating the request.
+// FindManifest implements [carrier.Manifester] by repeating the request. If the mailing date has changed since the first
+// call, the request with the earlier date goes first.
 func (a *Adapter) FindManifest(ctx context.Context, r carrier.ManifestRequest) carrier.ManifestResult {
-	res := a.Manifest(ctx, r)
+	var res carrier.ManifestResult
+	if earlier := a.mailingDateAt(r.Since, r.Shipment); !r.Since.IsZero() && earlier != a.mailingDate(r.Shipment) {
+		res, _ = a.sendScanForm(ctx, r.Shipment, earlier, carrierhttp.TrackingNumbers(r.Parcels))
+	}
+	if res.Outcome == "" || res.Outcome == carrier.ManifestRejected {
+		res = a.Manifest(ctx, r)
+	}
 	if res.Outcome == carrier.ManifestNotCreated { // This says nothing about the earlier call.
 		res.Outcome = carrier.ManifestUnknown
 	}
@@ -94,20 +102,21 @@ func setOf(numbers []string) map[string]bool {
 // listing is a label that is already on a form.
 type listing struct{ number, form string }
 
-func (a *Adapter) sendScanForm(ctx context.Context, s carrier.Shipment, numbers []string) (carrier.ManifestResult, []listing) {
+func (a *Adapter) sendScanForm(ctx context.Context, s carrier.Shipment, mailingDate string, numbers []string) (carrier.ManifestResult, []listing) {
 	from := newAddress(s.ShipFrom)
-	answer, err := a.tokens.Do(ctx, http.MethodPost, carrierhttp.Object{
+	from.Unchecked = true // The labels were bought with the same waiver.
+	answer, failed := a.postScanForm(ctx, carrierhttp.Object{
 		"imageInfo":   image{Type: "PDF", Label: "8.5X11LABEL"},
-		"mailingDate": a.mailingDate(s),
+		"mailingDate": mailingDate,
 		// A label that was bought after its ship date has a later mailing date.
 		"overwriteMailingDate":         true,
 		"entryFacilityZIPCode":         from.ZIP,
 		"destinationEntryFacilityType": "NONE",
 		"shipment":                     carrierhttp.Object{"trackingNumbers": numbers},
 		"fromAddress":                  from,
-	}, "scan-forms", "v3", "scan-form")
-	if err != nil {
-		return carrierhttp.ManifestLookupFailed(err), nil
+	})
+	if failed != nil {
+		return *failed, nil
 	}
 	if answer.Status == http.StatusOK {
 		return judgeScanForm(flattenScanForm(answer), numbers), nil
@@ -119,16 +128,50 @@ func (a *Adapter) sendScanForm(ctx context.Context, s carrier.Shipment, numbers 
 	}
 	res := answer.ManifestFailure(carrierhttp.OwnQuota, code, answer.Reason(s))
 	var listed []listing
-	if c.has(transientCodes) {
+	switch {
+	case c.has(transientCodes):
 		res.Outcome = carrier.ManifestUnknown
-	} else if res.Outcome == carrier.ManifestRejected {
+	case res.Outcome != carrier.ManifestRejected:
+	case c.has([]string{codeMixedMIDs}):
+		res.Groups = slices.Collect(slices.Chunk(numbers, (len(numbers)+1)/2))
+	default:
 		res.Refused, listed = readRefused(c, numbers)
 	}
 	return res, listed
 }
 
+// postScanForm sends a request, and returns a result if it gets no response. The key is derived from the body, so that a
+// repeat gets the same form and a changed request never reuses a key. If USPS refuses the key, the request goes without one.
+func (a *Adapter) postScanForm(ctx context.Context, request carrierhttp.Object) (answer carrierhttp.Answer, failed *carrier.ManifestResult) {
+	body, _ := json.Marshal(request) // SendManifest reports the error.
+	for _, key := range []string{wireKey(string(body)), ""} {
+		var err error
+		answer, err = a.tokens.Send(ctx, http.MethodPost, []string{"scan-forms", "v3", "scan-form"}, func(req *http.Request) (carrierhttp.Answer, error) {
+			if key != "" {
+				req.Header.Set(keyHeader, key)
+			}
+			answer, failed = a.client.SendManifest(req, request)
+			return answer, nil
+		})
+		if err != nil {
+			return answer, carrierhttp.ManifestBlocked(err)
+		}
+		if c, _ := readComplaint(answer); !c.has(refusedKeyCodes) {
+			break
+		}
+	}
+	return answer, failed
+}
+
+// refusedKeyCodes say that the key's form is older than 30 days, or was made for another body.
+var refusedKeyCodes = []string{"160436", "160437"}
+
 const (
 	codeOnAnotherForm = "160040"
+
+	// codeMixedMIDs means that manifest_mid has changed between the labels' purchases. USPS does not say when, so the
+	// labels are halved, oldest first, until each part has one manifest MID.
+	codeMixedMIDs = "160165"
 
 	// codeOnScanForm refuses the cancellation of a label on a form. About 15 minutes after the form, USPS
 	// manifests the label and takes a refund request instead.
@@ -172,8 +215,7 @@ func judgeScanForm(answer carrierhttp.Answer, numbers []string) carrier.Manifest
 	if !ok || w.Number == "" || len(included) == 0 {
 		return answer.ManifestUnknown(carrierhttp.OwnQuota, carrierhttp.CodeMalformed, "")
 	}
-	document := carrierhttp.DocumentOf(carrier.PDF, w.Image)
 	return carrier.ManifestResult{Outcome: carrier.ManifestCreated, Forms: []carrier.ManifestForm{{
-		ID: carrier.Sanitise(w.Number), TrackingNos: included, Document: document, DocumentLost: len(document.Content) == 0,
+		ID: carrier.Sanitise(w.Number), TrackingNos: included, Document: carrierhttp.DocumentOf(carrier.PDF, w.Image),
 	}}}
 }

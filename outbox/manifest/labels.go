@@ -126,6 +126,15 @@ func (r *labelReader) onBatch(ctx context.Context, batchID uuid.UUID) ([]*label,
 		`t.batch_id = $1 AND t.left_off IS NULL`, batchID)
 }
 
+// takeShipment makes the label's shipment that of its group.
+func (r *labelReader) takeShipment(ctx context.Context, l *label) error {
+	again, err := newLabelReader(r.db, r.accounts).byID(ctx, query.Scope{All: true}, []uuid.UUID{l.id})
+	if len(again) > 0 && again[0].group != nil {
+		l.group.shipment = again[0].group.shipment
+	}
+	return err
+}
+
 // read returns the labels l of a FROM clause that meet a condition, oldest first.
 func (r *labelReader) read(ctx context.Context, from, condition string, args ...any) ([]*label, error) {
 	return r.readWith(ctx, func(*label) columns.List { return nil }, from, condition, args...)

@@ -87,9 +87,15 @@ func (s *Sender) step(ctx context.Context, a *attempt, permit labeljob.Permit) e
 		if labels, err = a.addOpenLabels(ctx, reader, labels); err != nil {
 			return err
 		}
+		read := labels
 		var c conclusion
-		if labels, c = a.review(labels); labels == nil {
+		if labels, c = a.review(read); labels == nil {
 			return s.finish(ctx, a, c, nil)
+		}
+		if labels[0] != read[0] { // A lookup takes the sender from the first label that was sent, and must repeat this request.
+			if err := reader.takeShipment(ctx, labels[0]); err != nil {
+				return err
+			}
 		}
 		began = s.cfg.Now()
 		if err := a.recordCall(ctx, c.entries, quietPeriod(account)); err != nil {

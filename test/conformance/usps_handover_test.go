@@ -82,7 +82,7 @@ func TestUSPSHandoverMatchesTheSchemas(t *testing.T) {
 	s, _, _ := set.Normalize("usps", plain("usps"), "1", time.Now())
 	label := bought(t, set.Buy(t.Context(), "usps", s))
 	parcel, unknown := carrier.ParcelRef{TrackingNo: label.TrackingNo}, carrier.ParcelRef{TrackingNo: "9400000000000000000024"}
-	for range 2 { // The repeat adds an error response to the traffic.
+	for _, s.ShipFrom.Street2 = range []string{"", "Dock 2"} { // The second request adds an error response to the traffic.
 		res := usps.(carrier.Manifester).Manifest(t.Context(), carrier.ManifestRequest{Shipment: s, Parcels: []carrier.ParcelRef{parcel}})
 		require.Equal(t, carrier.ManifestCreated, res.Outcome)
 	}

@@ -111,7 +111,7 @@ func TestUnusedLabelsAreFoundAndVoided(t *testing.T) {
 // TestManifestsAtRealCarriers takes each adapter through a close with a void just before it and a lost response.
 func TestManifestsAtRealCarriers(t *testing.T) {
 	t.Parallel()
-	for name, documentState := range map[string]string{"usps": "lost", "easypost": "stored", "shipengine": "stored", "fedex": "stored"} {
+	for _, name := range []string{"usps", "easypost", "shipengine", "fedex"} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			account, ctx := realCarriers[name], t.Context()
@@ -132,7 +132,7 @@ func TestManifestsAtRealCarriers(t *testing.T) {
 			m, err := client.CreateManifest(ctx, "close", waybill.ManifestRequest{ShipDate: ready.Groups[0].ShipDate})
 			require.NoError(t, err)
 			require.Equal(t, []any{waybill.ManifestCreated, 2, 1}, []any{m.State, m.LabelCount, m.LeftOffCount}, "%+v", m)
-			s.awaitCount(1, `SELECT count(*) FROM manifest_forms WHERE document_state = '`+documentState+`'`)
+			s.awaitCount(1, `SELECT count(*) FROM manifest_forms WHERE document_state = 'stored'`)
 			made := c.sim.Manifests()
 			require.Len(t, made, 1)
 			require.ElementsMatch(t, []string{labels[1].TrackingNo, labels[2].TrackingNo}, made[0].TrackingNos)

@@ -43,6 +43,12 @@ func (c *Client) SendManifest(req *http.Request, body any) (Answer, *carrier.Man
 	return Answer{}, &r
 }
 
+// ManifestBlocked is the result of a manifest request that was not sent, such as for lack of a token.
+func ManifestBlocked(err error) *carrier.ManifestResult {
+	r := Blocked(err)
+	return &carrier.ManifestResult{Outcome: carrier.ManifestNotCreated, Code: r.Code, Message: r.Message, AccountFault: r.AccountFault, RetryAfter: r.RetryAfter}
+}
+
 // ManifestFailure classifies a response to a manifest request that has no form. The code is empty unless the body
 // is the carrier's own error, and the message must be redacted. Carriers grant access to manifests separately, so
 // a refusal never reports bad credentials.

@@ -16,6 +16,9 @@ type ManifestOrder struct {
 	Dialect  Dialect
 	ShipDate string
 
+	// Key and Digest are stored with the forms, for a dialect that replays them.
+	Key, Digest string
+
 	// FormSize is the default number of parcels per form. Zero means that a request always makes one form.
 	FormSize int
 
@@ -72,7 +75,9 @@ func (c *Carrier) makeForms(o ManifestOrder, f fault.Fault) (forms []ledger.Mani
 	}
 	var requestID string
 	for listed := range slices.Chunk(numbers, size) {
-		form := ledger.Manifest{RequestID: requestID, Dialect: o.Dialect.Name, ShipDate: o.ShipDate, TrackingNos: listed, At: c.Now().UTC()}
+		form := ledger.Manifest{
+			RequestID: requestID, Dialect: o.Dialect.Name, ShipDate: o.ShipDate, Key: o.Key, Digest: o.Digest, TrackingNos: listed, At: c.Now().UTC(),
+		}
 		for _, no := range listed {
 			if charge, _ := c.Ledger.ByTracking(no); charge.Voided || charge.BilledOnScan {
 				form.Voided = append(form.Voided, no)

@@ -18,6 +18,10 @@ type Manifest struct {
 	Dialect   string `json:"dialect,omitzero"`
 	ShipDate  string `json:"ship_date,omitzero"`
 
+	// Key is the request's idempotency key, if it had one. Digest identifies the request's body.
+	Key    string `json:"key,omitzero"`
+	Digest string `json:"digest,omitzero"`
+
 	// TrackingNos lists the parcels on the form. Voided lists those that were void when the form was made.
 	TrackingNos []string  `json:"tracking_nos"`
 	Voided      []string  `json:"voided,omitempty"`

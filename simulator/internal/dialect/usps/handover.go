@@ -2,8 +2,10 @@ package usps
 
 import (
 	"encoding/base64"
+	"encoding/json/jsontext"
 	"fmt"
 	"net/http"
+	"slices"
 
 	"waybill/simulator/internal/core"
 	"waybill/simulator/internal/ledger"
@@ -17,7 +19,7 @@ type scanFormRequest struct {
 	Overwrite   bool              `json:"overwriteMailingDate"`
 	EntryZIP    string            `json:"entryFacilityZIPCode"`
 	Facility    string            `json:"destinationEntryFacilityType"`
-	From        map[string]string `json:"fromAddress"`
+	From        jsontext.Value    `json:"fromAddress"`
 	Shipment    struct {
 		TrackingNumbers []string `json:"trackingNumbers"`
 	} `json:"shipment"`
@@ -26,16 +28,28 @@ type scanFormRequest struct {
 // scanForm refuses a request for its first ineligible label. USPS does not say whether it names the others.
 func (s *server) scanForm(w http.ResponseWriter, r *http.Request) {
 	var body scanFormRequest
-	_, err := wire.ReadJSON(w, r, &body)
+	raw, err := wire.ReadJSON(w, r, &body)
 	numbers := body.Shipment.TrackingNumbers
 	if err != nil || len(numbers) == 0 || body.MailingDate == "" || body.Facility == "" {
 		refuse(w, http.StatusBadRequest, "", "body", "mailingDate, destinationEntryFacilityType and shipment are required.")
 		return
 	}
+	key, digest := r.Header.Get(keyHeader), core.Digest(raw)
+	switch {
+	case key != "" && !wire.IsUUID(key):
+		refuse(w, http.StatusBadRequest, "", keyHeader, "The key must be a UUID.")
+		return
+	case readFacts("", raw).unknownStreet("fromAddress"):
+		refuse(w, http.StatusBadRequest, "160308", "fromAddress", "Primary Address Number invalid")
+		return
+	}
 	d := dialect.WithFailure(core.Undeliverable, refusal(http.StatusBadRequest, "160160", "status", "barcode "+numbers[0]+" is not eligible for SCAN Form"))
 	s.Manifest(w, r, core.ManifestOrder{
-		Dialect: d, ShipDate: body.MailingDate,
+		Dialect: d, ShipDate: body.MailingDate, Key: key, Digest: digest,
 		Choose: func() []string {
+			if s.replayForm(w, key, digest) {
+				return nil
+			}
 			for _, no := range numbers {
 				if code, why := s.ineligible(no, body); code != "" {
 					refuse(w, http.StatusBadRequest, code, "barcode", "barcode "+no+" "+why)
@@ -44,12 +58,28 @@ func (s *server) scanForm(w http.ResponseWriter, r *http.Request) {
 			}
 			return numbers
 		},
-		Respond: func(forms []ledger.Manifest, _ bool) {
-			wire.Reply(w, http.StatusOK, wire.Object{
-				"SCANFormMetaData": wire.Object{"mailingDate": body.MailingDate, "manifestNumber": forms[0].ID, "trackingNumbers": forms[0].TrackingNos},
-				"SCANFormImage":    base64.StdEncoding.EncodeToString(render.Manifest(forms[0])),
-			})
-		},
+		Respond: func(forms []ledger.Manifest, _ bool) { replyWithForm(w, forms[0]) },
+	})
+}
+
+// replayForm responds to a request whose key has already made a form, and reports whether it did.
+func (s *server) replayForm(w http.ResponseWriter, key, digest string) bool {
+	forms := s.Handovers.Manifests()
+	switch i := slices.IndexFunc(forms, func(m ledger.Manifest) bool { return key != "" && m.Key == key }); {
+	case i < 0:
+		return false
+	case forms[i].Digest != digest:
+		refuse(w, http.StatusBadRequest, "160437", keyParameter, "The key was used with another payload.")
+	default:
+		replyWithForm(w, forms[i])
+	}
+	return true
+}
+
+func replyWithForm(w http.ResponseWriter, form ledger.Manifest) {
+	wire.Reply(w, http.StatusOK, wire.Object{
+		"SCANFormMetaData": wire.Object{"mailingDate": form.ShipDate, "manifestNumber": form.ID, "trackingNumbers": form.TrackingNos},
+		"SCANFormImage":    base64.StdEncoding.EncodeToString(render.Manifest(form)),
 	})
 }
 

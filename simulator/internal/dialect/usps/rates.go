@@ -1,7 +1,6 @@
 package usps
 
 import (
-	"cmp"
 	"maps"
 	"net/http"
 	"slices"
@@ -97,6 +96,14 @@ func (q rateRequest) adjustCents() int64 {
 	return 0
 }
 
+// priceType is that of the quoted rates. An account without a contract gets commercial prices instead.
+func (q rateRequest) priceType() string {
+	if asked := q.pricing.Get("priceType").Str; asked == "RETAIL" || asked == "CONTRACT" && q.adjustCents() != 0 {
+		return asked
+	}
+	return "COMMERCIAL"
+}
+
 // options lists cheaper flat and cubic rates beside the parcel's own, as USPS does.
 func (q rateRequest) options(class string, cents int64) wire.Object {
 	var duties landedCost
@@ -110,7 +117,7 @@ func (q rateRequest) options(class string, cents int64) wire.Object {
 			"totalBasePrice": price,
 			"rates": []wire.Object{{
 				"mailClass": class, "rateIndicator": indicator, "destinationEntryFacilityType": "NONE",
-				"priceType": cmp.Or(q.pricing.Get("priceType").Str, "COMMERCIAL"),
+				"priceType": q.priceType(),
 			}},
 		}
 		if q.parcel.Get("extraServices.#").Int() > 0 {
