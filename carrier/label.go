@@ -57,6 +57,10 @@ type Label struct {
 	// Delivery is the estimate that the carrier gave with the label, if any.
 	Delivery Delivery
 
+	// NoContractPrice is true if the carrier reports that it found no contract price for the service or for one of its
+	// options, and used the published one. It is not stored.
+	NoContractPrice bool
+
 	// Fees are the parts of Cost that the carrier lists besides the postage. They explain a price, and are not stored.
 	Fees []Fee
 }

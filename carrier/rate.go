@@ -23,6 +23,9 @@ type Rate struct {
 	// Cost excludes tax, like [Label.Cost].
 	Cost Money
 
+	// NoContractPrice is as in [Label].
+	NoContractPrice bool
+
 	// DeliveryDays is the estimated transit time in days, or 0 if the carrier gave none.
 	DeliveryDays int
 

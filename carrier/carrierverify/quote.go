@@ -21,7 +21,16 @@ func (r *run) quote(ctx context.Context) (carrier.Money, error) {
 	case len(quoted.Rates) == 0:
 		return carrier.Money{}, errors.New("the carrier quoted no price for the service")
 	}
+	r.noContractPrice = quoted.Rates[0].NoContractPrice
 	return quoted.Rates[0].Cost, nil
+}
+
+// checkContract reports a quote or a label for which the carrier found no contract price. That is normal without a contract.
+func (r *run) checkContract(label *carrier.Label) {
+	if r.noContractPrice || label != nil && label.NoContractPrice {
+		r.report("contract", Note, "the carrier found no contract price for %s or one of its options, and used the published price; "+
+			"if you have a contract for it, ask the carrier to link that contract to account %s", r.Shipment.Service, r.Carrier.Account())
+	}
 }
 
 // withinLimit reports whether the order's max_cost_cents allows the quoted price.

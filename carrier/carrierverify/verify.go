@@ -74,6 +74,7 @@ type run struct {
 	labels              []carrier.Label  // every label seen, each once
 	reprint             carrier.Document // returned by a lookup by key
 	unanswered          bool             // a purchase has had an unknown outcome
+	noContractPrice     bool             // the quote had a published price instead
 	failed              bool
 
 	// These fields are set only for a connector.
@@ -107,6 +108,7 @@ func Run(ctx context.Context, cfg Config) bool {
 	r.bought = r.Now()
 	r.checkPurchase(first)
 	r.checkQuote(quote, quoteErr, first.Label)
+	r.checkContract(first.Label)
 	if first.Outcome != carrier.Bought && first.Outcome != carrier.Unknown {
 		return false
 	}

@@ -77,6 +77,34 @@ func TestTrackingIsTried(t *testing.T) {
 	}
 }
 
+func TestAMissingContractPriceIsReported(t *testing.T) {
+	t.Parallel()
+	const (
+		warning = `"extraServices": [{"price": 0, "warnings": [{"warningCode": "%s"}]}]`
+		quote   = `{"pricingOptions": [{"shippingOptions": [{"rateOptions": [{"totalBasePrice": 5, ` + warning + `,
+			"rates": [{"mailClass": "USPS_GROUND_ADVANTAGE", "rateIndicator": "SP", "priceType": "CONTRACT"}]}]}]}]}`
+		label = `{"trackingNumber": "9400000000000000000024", "postage": 5, ` + warning + `}`
+	)
+	for name, tt := range map[string]struct {
+		account, priceType, route, response string
+		reported                            bool
+	}{
+		"Commercial":     {"1000405525", "commercial", "", "", false},
+		"Contract":       {"9900405525", "contract", "", "", false},
+		"NoContract":     {"1000405525", "contract", "", "", true},
+		"WarningInQuote": {"9900405525", "contract", "/options/search", fmt.Sprintf(quote, "001"), true},
+		"WarningInLabel": {"1000405525", "commercial", "/v3/label", fmt.Sprintf(label, "001"), true},
+		"OtherWarning":   {"9900405525", "contract", "/options/search", fmt.Sprintf(quote, "003"), false},
+	} {
+		set := accounts.Start(t, "account: 1000405525", "account: "+tt.account, "crid:", "price_type: "+tt.priceType+", crid:")
+		if tt.route != "" {
+			set.Respond(tt.route, http.StatusOK, []byte(tt.response))
+		}
+		_, report := verifyKind(t, set, "usps", Config{Stateless: true})
+		require.Equal(t, tt.reported, strings.Contains(report, "contract note"), "%s: %s", name, report)
+	}
+}
+
 func TestARefundThatComesTooEarlyIsRepeated(t *testing.T) {
 	t.Parallel()
 	for sandbox, want := range map[bool]string{false: "void ok", true: "a worker would try again"} {

@@ -132,6 +132,7 @@ func (w wireLabel) label(reference string, s carrier.Shipment) carrier.Label {
 	}
 	for _, c := range slices.Concat(w.Extras.Value, w.Fees.Value) {
 		l.Fees = carrierhttp.AddFee(l.Fees, cmp.Or(c.Name.Value, c.ServiceName.Value, "an unnamed fee"), c.Price, "USD")
+		l.NoContractPrice = l.NoContractPrice || c.noContractPrice()
 	}
 	return l
 }

@@ -17,7 +17,21 @@ type charge struct {
 	// The domestic API sends Name, and the international API ServiceName.
 	Name        carrierhttp.Optional[string] `json:"name"`
 	ServiceName carrierhttp.Optional[string] `json:"serviceName"`
+
+	warnings
 }
+
+// warnings come with an extra service, in a quote or a label.
+type warnings struct {
+	Warnings carrierhttp.Lenient[[]warning] `json:"warnings"`
+}
+
+type warning struct {
+	Code string `json:"warningCode"`
+}
+
+// noContractPrice reports the warning "Contract rate not found for request. Published rate returned."
+func (w warnings) noContractPrice() bool { return slices.Contains(w.Warnings.Value, warning{"001"}) }
 
 // The extra services of a label with prepaid duties.
 const (

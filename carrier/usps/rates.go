@@ -31,9 +31,7 @@ type rateOption struct {
 	// Total is returned only if the request has extra services.
 	Total  jsontext.Value `json:"totalPrice"`
 	Base   jsontext.Value `json:"totalBasePrice"`
-	Extras []struct {
-		Code jsontext.Value `json:"extraService"`
-	} `json:"extraServices"`
+	Extras []quotedExtra  `json:"extraServices"`
 	Duties struct {
 		Fee   jsontext.Value `json:"packageFee"`
 		Items []itemDuties   `json:"itemQuotes"`
@@ -44,7 +42,20 @@ type rateOption struct {
 		Indicator string `json:"rateIndicator"`
 		Category  string `json:"processingCategory"`
 		Entry     string `json:"destinationEntryFacilityType"`
+
+		PriceType carrierhttp.Lenient[string] `json:"priceType"`
 	} `json:"rates"`
+}
+
+type quotedExtra struct {
+	warnings
+
+	Code jsontext.Value `json:"extraService"`
+}
+
+// noContractPrice also reads the price type, because USPS attaches its warning only to extra services.
+func (o rateOption) noContractPrice(requested string) bool {
+	return requested == "CONTRACT" && cmp.Or(o.Rates[0].PriceType.Value, requested) != requested || slices.ContainsFunc(o.Extras, quotedExtra.noContractPrice)
 }
 
 // Rates implements [carrier.Rater] with the Shipping Options API.
@@ -80,7 +91,7 @@ func (a *Adapter) quote(ctx context.Context, s carrier.Shipment) ([]carrier.Rate
 				estimate := o.Commitment.delivery()
 				rates = append(rates, carrier.Rate{
 					Service: a.serviceOf(o.Rates[0].Class), Cost: carrier.Money{Cents: cents, Currency: "USD"},
-					DeliveryDays: estimate.Days, DeliveryDate: estimate.Date,
+					DeliveryDays: estimate.Days, DeliveryDate: estimate.Date, NoContractPrice: o.noContractPrice(a.cfg.priceType()),
 				})
 			}
 		}
