@@ -1,6 +1,7 @@
 package docs
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -16,8 +17,10 @@ func TestMigratingNamesRealFields(t *testing.T) {
 	t.Parallel()
 	contract := gjson.Parse(testfile.Read(t, "../app/httpapi/openapi.json"))
 	page := testfile.Read(t, "integrators/migrating.md")
-	for heading, schema := range map[string]string{"Orders": "LabelRequest", "Addresses": "Address", "Customs": "Customs", "Labels": "Label"} {
-		for _, name := range waybillColumn(t, page, heading, 3) {
+	for heading, schema := range map[string]string{
+		"Orders": "LabelRequest", "Addresses": "Address", "Customs": "Customs", "Labels": "Label", "From karrio": "LabelRequest",
+	} {
+		for _, name := range waybillColumn(t, page, heading) {
 			field := contract.Get("components.schemas." + schema)
 			for part := range strings.SplitSeq(strings.ReplaceAll(name, "[]", ""), ".") {
 				field = objectOf(contract, field).Get("properties." + part)
@@ -25,26 +28,29 @@ func TestMigratingNamesRealFields(t *testing.T) {
 			require.True(t, field.Exists(), "%s has no field %s", schema, name)
 		}
 	}
-	for _, route := range waybillColumn(t, page, "Requests", 4) {
+	for _, route := range waybillColumn(t, page, "Requests") {
 		method, path, _ := strings.Cut(route, " ")
 		require.True(t, contract.Get("paths").Map()[path].Get(strings.ToLower(method)).Exists(), route)
 	}
 }
 
-// waybillColumn returns one column, counted from 1, of the table under a heading.
-func waybillColumn(t *testing.T, page, heading string, column int) []string {
+// waybillColumn returns the names in the column "Waybill" of the table under a heading.
+func waybillColumn(t *testing.T, page, heading string) (names []string) {
 	t.Helper()
 	_, text, _ := strings.Cut(page, "\n## "+heading+"\n")
 	text, _, _ = strings.Cut(text, "\n## ")
-	var cells []string
+	column := -1
 	for line := range strings.Lines(text) {
-		if strings.HasPrefix(line, "| ") {
-			cells = append(cells, strings.Trim(strings.Split(line, "|")[column], " `"))
+		switch cells := strings.Split(line, "|"); {
+		case !strings.HasPrefix(line, "| "):
+		case column < 0:
+			column = slices.Index(cells, " Waybill ")
+		default:
+			names = append(names, strings.Split(strings.Trim(cells[column], " `"), "`, `")...)
 		}
 	}
-	require.Greater(t, len(cells), 1, heading)
-	require.Equal(t, "Waybill", cells[0], heading)
-	return cells[1:]
+	require.NotEmpty(t, names, heading)
+	return names
 }
 
 // objectOf follows references, nullable alternatives and array items to the schema that has the fields.
