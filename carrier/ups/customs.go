@@ -26,10 +26,9 @@ var (
 // addCustoms asks UPS for the customs forms.
 func (r request) addCustoms(p carrier.Purchase) {
 	s, c := p.Shipment, *p.Shipment.Customs
-	entersEU := routeOf(s).entersEU()
 	var products []object
 	for i, item := range c.Items {
-		product := newProduct(c, item, entersEU)
+		product := newProduct(c, item)
 		// An invoice needs a part number. The line number stands in for a missing one.
 		if product["PartNumber"] = strconv.Itoa(i + 1); item.ProductIDs.Merchant != "" && len(item.ProductIDs.Merchant) <= maxPartNumber {
 			product["PartNumber"] = item.ProductIDs.Merchant
@@ -46,10 +45,11 @@ func (r request) addCustoms(p carrier.Purchase) {
 			r.addFiling(s, forms, products)
 		}
 	}
-	if entersEU {
-		r.shipment["ShipperType"], r.shipment["ConsigneeType"] = partyTypes["business"], cmp.Or(partyTypes[c.Buyer], "NA")
-		r.services["EUDeMinimisIndicator"] = deMinimis(c)
+	entersEU := routeOf(s).entersEU()
+	if entersEU || c.Buyer != "" {
+		r.shipment["ShipperType"], r.shipment["ConsigneeType"] = partyTypes["business"], cmp.Or(partyTypes[consigneeKind(s)], "NA")
 	}
+	r.shipment["EuDeMinimisIndicator"] = indicator(entersEU && isLowValue(c))
 	r.addTaxIDs(s)
 }
 
@@ -68,10 +68,15 @@ func (r request) addInvoice(p carrier.Purchase, products []object) object {
 	if !s.Return && routeOf(s).needsInvoiceTotal() {
 		r.shipment["InvoiceLineTotal"] = invoiceTotal(c)
 	}
-	if c.Buyer != "" {
-		r.shipment["ShipperType"], r.shipment["ConsigneeType"] = partyTypes["business"], partyTypes[c.Buyer]
-	}
 	return forms
+}
+
+// consigneeKind returns business or consumer, or "" if the order does not say. A return goes to the account's holder.
+func consigneeKind(s carrier.Shipment) string {
+	if s.Return {
+		return "business"
+	}
+	return s.Customs.Buyer
 }
 
 // wholeUnits returns the value of the goods rounded up, because UPS takes only a whole number as the
@@ -92,14 +97,12 @@ var euLowValue = map[string]int64{
 	"BRL": 900, "AED": 620,
 }
 
-// deMinimis states whether the goods are worth at most 150 euros. In an unlisted currency, only an
+// isLowValue reports whether the goods are worth at most 150 euros. In an unlisted currency, only an
 // IOSS number shows that, because it is valid for no other goods.
-func deMinimis(c carrier.Customs) string {
+func isLowValue(c carrier.Customs) bool {
 	ioss := slices.ContainsFunc(c.TaxIDs, func(id carrier.TaxID) bool { return id.Type == "ioss" })
-	if limit, listed := euLowValue[c.Currency]; wholeUnits(c) <= limit || ioss && !listed {
-		return "Y"
-	}
-	return "N"
+	limit, listed := euLowValue[c.Currency]
+	return wholeUnits(c) <= limit || ioss && !listed
 }
 
 func descriptionLines(text string) []string {
@@ -110,7 +113,7 @@ func descriptionLines(text string) []string {
 	return lines
 }
 
-func newProduct(c carrier.Customs, item carrier.CustomsItem, entersEU bool) object {
+func newProduct(c carrier.Customs, item carrier.CustomsItem) object {
 	var ids []object
 	for _, id := range [][2]string{{"0100", item.ProductIDs.Merchant}, {"0200", item.ProductIDs.Manufacturer}, {"0300", item.ProductIDs.GTIN}} {
 		if id[1] != "" {
@@ -122,8 +125,9 @@ func newProduct(c carrier.Customs, item carrier.CustomsItem, entersEU bool) obje
 		"Unit":              object{"Number": strconv.FormatInt(item.Quantity, 10), "Value": c.UnitValue(item).Decimal(), "UnitOfMeasurement": coded("PCS")},
 		"ProductIdentifier": ids,
 	}
-	if (entersEU || len(ids) > 0) && item.ProductIDs.GTIN == "" {
-		product["CommodityFieldSpecialConditionCode"] = "01" // the product has no GTIN
+	// UPS requires both ids of a product that is declared as not exempt. Waybill never claims an exemption.
+	if item.ProductIDs.Merchant != "" && item.ProductIDs.Manufacturer != "" {
+		product["ProductIdentifierExemptIndicator"] = new(false) // An object omits a plain false.
 	}
 	return product
 }

@@ -60,6 +60,7 @@ func (r request) addFiling(s carrier.Shipment, forms object, products []object) 
 	forms["Contacts"].(object)["UltimateConsignee"] = object{
 		"CompanyName": recipient["Name"], "Address": recipient["Address"], "UltimateConsigneeType": coded(consignee),
 	}
+	// UPS has deprecated this field for GlobalTaxInformation, which has the EIN too, but still requires it with this form.
 	r.from["TaxIdentificationNumber"], r.from["TaxIDType"] = exporterEIN(c), coded("EIN")
 	for i, item := range c.Items {
 		product, exportType := products[i], "F" // foreign goods

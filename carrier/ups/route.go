@@ -2,6 +2,7 @@ package ups
 
 import (
 	"cmp"
+	"slices"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/geo"
@@ -37,7 +38,15 @@ func (r route) withinUS() bool {
 	return (r.from == "US" || r.from == "PR") && (r.to == "US" || r.to == "PR")
 }
 
-func (r route) entersEU() bool { return inEU(r.to) && !inEU(r.from) }
+// outlyingEU lists Åland and France's outermost regions. They have their own country codes, but belong to the EU's
+// customs territory.
+var outlyingEU = []string{"AX", "GF", "GP", "MF", "MQ", "RE", "YT"}
+
+// entersEU reports whether the shipment gets the fields for what UPS calls EU inbound. UPS's specification lists no
+// countries. The outlying regions are included, because an absent flag would declare their goods as above 150 euros.
+func (r route) entersEU() bool {
+	return (inEU(r.to) || slices.Contains(outlyingEU, r.to)) && !inEU(r.from) && r.crossesBorder()
+}
 
 // referencesOnPackage reports whether references belong to the package rather than the shipment. UPS
 // refuses the wrong level, and searches both.

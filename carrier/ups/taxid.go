@@ -74,8 +74,8 @@ func isPersonal(s carrier.Shipment, id carrier.TaxID) bool {
 		return false
 	case id.Country == "BR":
 		return len(notAlphanumeric.ReplaceAllString(id.Number, "")) == cpfDigits
-	case s.Customs.Buyer != "":
-		return s.Customs.Buyer == "consumer"
+	case consigneeKind(s) != "":
+		return consigneeKind(s) == "consumer"
 	}
-	return id.Type == "other" && s.ShipTo.Company == "" && !s.Return
+	return id.Type == "other" && s.ShipTo.Company == ""
 }

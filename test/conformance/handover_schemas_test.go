@@ -61,7 +61,7 @@ func handoverTraffic(t *testing.T, kind string) []accounts.Exchange {
 func TestHandoverSchemas(t *testing.T) {
 	t.Parallel()
 	for _, tt := range []struct{ file, prefix, operations string }{
-		{"ups/Shipping.yaml", "/ups/api", "POST /shipments/{version}/ship, POST /labels/{version}/recovery"},
+		{upsShipping, "/ups/api", "POST /shipments/{version}/ship, POST /labels/{version}/recovery"},
 		{"ups/Rating.yaml", "/ups/api", "POST /rating/{version}/{requestoption}"},
 		{"next/ups/Tracking.yaml", "/ups/api", "GET /track/v1/details/{inquiryNumber}"},
 		{"fedex/ship-api.json", "/fedex", "POST /ship/v1/shipments"},

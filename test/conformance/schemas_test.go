@@ -2,7 +2,6 @@ package conformance
 
 import (
 	"fmt"
-	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -20,7 +19,7 @@ import (
 var specs = map[string]string{
 	"usps/domestic-labels.yaml": "/usps/labels/v3", "usps/international-labels.yaml": "/usps/international-labels/v3",
 	"usps/payments.yaml": "/usps/payments/v3", "usps/shipping-options.yaml": "/usps/shipments/v3",
-	"ups/Shipping.yaml": "/ups/api", "ups/Rating.yaml": "/ups/api",
+	upsShipping: "/ups/api", "ups/Rating.yaml": "/ups/api",
 	"fedex/ship-api.json": "/fedex", "fedex/rate-api.json": "/fedex", "shipengine/openapi.yaml": "/shipengine",
 }
 
@@ -74,7 +73,7 @@ func TestVendorSchemas(t *testing.T) {
 			t.Parallel()
 			s, requests, responses := loadSpec(t, file), 0, 0
 			violations := map[string]error{}
-			for _, e := range traffic(t, filepath.Dir(file)) {
+			for _, e := range traffic(t, vendorOf(file)) {
 				route := s.route(e.Method, strings.TrimPrefix(e.Path, prefix))
 				if route == "" {
 					continue

@@ -18,6 +18,9 @@ import (
 
 type node = map[string]any
 
+// upsShipping is the newest specification of UPS's Shipping API.
+const upsShipping = "next/ups/Shipping-2026-12.yaml"
+
 // spec is a vendor's OpenAPI document.
 type spec struct {
 	root    node
@@ -34,16 +37,19 @@ func loadSpec(t *testing.T, file string) *spec {
 		require.NoError(t, err, file)
 	}
 	require.NoError(t, json.Unmarshal(content, &s.root))
-	s.ups = filepath.Base(filepath.Dir(file)) == "ups"
+	s.ups = vendorOf(file) == "ups"
 	for schema, field := range undeclaredFields[file] {
 		s.at(s.root, "components", "schemas", schema, "properties")[field] = node{}
 	}
 	return s
 }
 
+func vendorOf(file string) string { return filepath.Base(filepath.Dir(file)) }
+
 // undeclaredFields lists, by file and schema, the fields that a vendor takes but our copy of its
-// specification lacks. Other tests check their contents.
+// specification lacks or deprecates. Other tests check their contents.
 var undeclaredFields = map[string]map[string]string{
+	upsShipping:                      {"Shipment_ShipFrom": "TaxIdentificationNumber"}, // It is deprecated, but still required with an EEI form.
 	"ups/Rating.yaml":                {"RateRequest_Request": "RequestOption"},
 	"fedex/ship-api.json":            {"Commodity": "regulatoryDetails"},
 	"usps/international-labels.yaml": {"CustomsForm": "incoterm", "ShippingContents": "europeanUnionProductID"},
@@ -62,8 +68,9 @@ func (s *spec) at(v any, keys ...string) node {
 }
 
 // convert rewrites an OpenAPI schema as JSON Schema, with its references inlined. It is stricter in
-// that no request may have an undeclared field. It is laxer in that oneOf becomes anyOf, because the
-// vendors' alternatives overlap, and in that a response may omit fields or set them to null.
+// that no request may have an undeclared or deprecated field, and no response of UPS an undeclared one.
+// It is laxer in that oneOf becomes anyOf, because the vendors' alternatives overlap, and in that a
+// response may omit fields or set them to null.
 func (s *spec) convert(v any, request bool) node {
 	in, out := s.at(v), node{}
 	for _, keyword := range []string{"type", "enum", "format", "minLength", "maxLength", "minItems", "maxItems", "minimum", "maximum"} {
@@ -73,6 +80,9 @@ func (s *spec) convert(v any, request bool) node {
 	}
 	if s.ups {
 		delete(out, "minLength") // UPS often repeats maxLength here, which its own codes do not satisfy
+		if in["type"] == "array" && in["maximum"] != nil {
+			out["maxItems"] = in["maximum"]
+		}
 	}
 	if pattern, ok := in["pattern"].(string); ok {
 		if _, err := regexp.Compile(pattern); err == nil { // Go has no lookahead
@@ -81,11 +91,17 @@ func (s *spec) convert(v any, request bool) node {
 	}
 	properties := node{}
 	for name, property := range s.at(in, "properties") {
-		properties[name] = s.closed(property, request)
+		if !request || s.at(property)["deprecated"] != true {
+			properties[name] = s.closed(property, request)
+		}
 	}
 	out["properties"] = properties
 	if in["items"] != nil {
-		out["items"] = s.closed(in["items"], request)
+		items := s.closed(in["items"], request)
+		if limit := in["maxLength"]; s.ups && limit != nil { // UPS states the length of a line on the list of lines.
+			items["maxLength"] = limit
+		}
+		out["items"] = items
 	}
 	if required, ok := in["required"].([]any); ok && request {
 		out["required"] = slices.DeleteFunc(slices.Clone(required), func(name any) bool { return slices.Contains(wronglyRequired, name) })
@@ -105,7 +121,7 @@ func (s *spec) convert(v any, request bool) node {
 
 func (s *spec) closed(v any, request bool) node {
 	out := s.convert(v, request)
-	out["unevaluatedProperties"] = !request
+	out["unevaluatedProperties"] = !request && !s.ups
 	if !request || s.at(v)["nullable"] == true {
 		return node{"if": node{"type": "null"}, "else": out}
 	}

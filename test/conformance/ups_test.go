@@ -1,12 +1,15 @@
 package conformance
 
 import (
+	"maps"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/stretchr/testify/require"
 	"github.com/tidwall/gjson"
+	"github.com/tidwall/sjson"
 
 	"waybill/carrier"
 	"waybill/carrier/catalog"
@@ -15,6 +18,8 @@ import (
 )
 
 const (
+	upsShipRoute = "/shipments/{version}/ship"
+
 	upsForms = "ShipmentServiceOptions.InternationalForms."
 	upsTaxID = "GlobalTaxInformation.AgentTaxIdentificationNumber.0.TaxIdentificationNumber.0."
 )
@@ -52,15 +57,16 @@ var upsCases = map[string]upsCase{
 	"IntoTheEU": {
 		change: func(*carrier.Shipment) {},
 		purchase: map[string]string{
-			"ShipTo.EMailAddress": "z@example.org", upsForms + "Contacts.SoldTo.EMailAddress": "z@example.org", "ShipmentServiceOptions.EUDeMinimisIndicator": "Y",
-			upsForms + "Product.0.CommodityFieldSpecialConditionCode": "01", upsForms + "EEIFilingOption": "", upsForms + "Comments": "NO EEI 30.37(a)",
+			"ShipTo.EMailAddress": "z@example.org", upsForms + "Contacts.SoldTo.EMailAddress": "z@example.org", upsLowValue: "Y",
+			upsForms + "EEIFilingOption": "", upsForms + "Comments": "NO EEI 30.37(a)",
 		},
 	},
-	"ValuableGift": {
+	"MostItems": {
 		change: func(s *carrier.Shipment) {
-			s.Customs.Contents, s.Customs.Buyer, s.Customs.Items[0].Quantity = "gift", "", 9
+			s.Customs.Items[0].NetWeightG, s.Customs.Items[0].UnitValueCents = 10, 100
+			s.Customs.Items = slices.Repeat(s.Customs.Items, 100)
 		},
-		purchase: map[string]string{"ShipmentServiceOptions.EUDeMinimisIndicator": "N", "ConsigneeType": "NA"},
+		purchase: map[string]string{upsForms + "Product.#": "100"},
 	},
 	"MalformedEmail": {
 		change:   func(s *carrier.Shipment) { upsDomestic(s); s.ShipTo.Email = "none" },
@@ -79,7 +85,8 @@ var upsCases = map[string]upsCase{
 		change: upsFiled,
 		purchase: map[string]string{
 			upsForms + "FormType": `["01","11"]`, upsForms + "EEIFilingOption.ShipperFiled.PreDepartureITNNumber": "X20261201123456",
-			"ShipFrom.TaxIdentificationNumber": "123456789", upsForms + "Product.0.ExportType": "F", upsForms + "Product.0.SEDTotalValue": "80.50",
+			"ShipFrom.TaxIdentificationNumber": "123456789", upsTaxID + "IdentificationNumber": "12-3456789",
+			upsForms + "Product.0.ExportType": "F", upsForms + "Product.0.SEDTotalValue": "80.50",
 		},
 	},
 	"WithinTheEU": {
@@ -177,6 +184,12 @@ var upsCases = map[string]upsCase{
 	},
 }
 
+func allUPSCases() map[string]upsCase {
+	all := maps.Clone(upsCases)
+	maps.Copy(all, upsEUCases)
+	return all
+}
+
 func startUPS(t *testing.T) *accounts.Set {
 	t.Helper()
 	return accounts.Start(t, "account: A12345,", "account: A12345, extra_services: ['72'],")
@@ -193,7 +206,7 @@ func lastRequest(set *accounts.Set) []byte {
 
 func TestUPSOrders(t *testing.T) {
 	t.Parallel()
-	for name, tt := range upsCases {
+	for name, tt := range allUPSCases() {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			set := startUPS(t)
@@ -218,15 +231,34 @@ func TestUPSOrders(t *testing.T) {
 
 func TestUPSOrdersMatchTheSchemas(t *testing.T) {
 	t.Parallel()
-	shipping, rating, set := loadSpec(t, "ups/Shipping.yaml"), loadSpec(t, "ups/Rating.yaml"), startUPS(t)
-	for name, tt := range upsCases {
+	shipping, rating, set := loadSpec(t, upsShipping), loadSpec(t, "ups/Rating.yaml"), startUPS(t)
+	for name, tt := range allUPSCases() {
 		s, _ := upsOrder(set, tt.change)
 		_, err := set.Adapter("ups").Rates(t.Context(), s)
 		require.NoError(t, err, name)
 		require.NoError(t, rating.validate(t, lastRequest(set), rating.route("POST", "/rating/v2409/Rate"), "POST", "requestBody"), name)
 		bought(t, set.Buy(t.Context(), "ups", s))
-		require.NoError(t, shipping.validate(t, lastRequest(set), shipping.route("POST", "/shipments/v2409/ship"), "POST", "requestBody"), name)
+		exchanges := set.Exchanges()
+		require.NoError(t, shipping.validateExchange(t, upsShipRoute, exchanges[len(exchanges)-1]), name)
 	}
+}
+
+// UPS ignores a field that it does not know, so only the schema shows that a field has been withdrawn.
+func TestUPSSchemaRefusesUnknownAndDeprecatedFields(t *testing.T) {
+	t.Parallel()
+	shipping, set := loadSpec(t, upsShipping), startUPS(t)
+	s, _ := upsOrder(set, upsToConsumer)
+	bought(t, set.Buy(t.Context(), "ups", s))
+	exchanges := set.Exchanges()
+	purchase := exchanges[len(exchanges)-1]
+	for _, field := range []string{"ShipmentServiceOptions.EUDeMinimisIndicator", upsForms + "Product.0.CommodityFieldSpecialConditionCode", "ShipTo.TaxIdentificationNumber"} {
+		request, err := sjson.SetBytes(purchase.Request, "ShipmentRequest.Shipment."+field, "01")
+		require.NoError(t, err)
+		require.ErrorContains(t, shipping.validate(t, request, upsShipRoute, "POST", "requestBody"), strings.ReplaceAll(field, ".", "/"))
+	}
+	response, err := sjson.SetBytes(purchase.Response, upsImage+".Misspelt", "01")
+	require.NoError(t, err)
+	require.ErrorContains(t, shipping.validate(t, response, upsShipRoute, "POST", "responses", "200"), "Misspelt")
 }
 
 func TestUPSRefusals(t *testing.T) {

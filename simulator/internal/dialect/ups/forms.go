@@ -30,8 +30,12 @@ func (s shipment) formRules() []rule {
 		return nil
 	}
 	invoice, intoEU := s.hasForm("01"), wire.OneOf(s.to, euMembers) && !wire.OneOf(s.from, euMembers)
-	unmarked := func(product gjson.Result) bool {
-		return !product.Get(`ProductIdentifier.#(ProductIDTypeCode=="0300")`).Exists() && product.Get("CommodityFieldSpecialConditionCode").Str != "01"
+	// UPS's guidance on product identifiers is as niolson/polybag quotes it in docs/issues/eu-product-identifiers/PRD.md.
+	soldToEUConsumer := intoEU && forms.Get("ReasonForExport").Str == "SALE" && s.text("ConsigneeType") == "02"
+	unidentified := func(product gjson.Result) bool {
+		exempt := product.Get("ProductIdentifierExemptIndicator")
+		needsIDs := !exempt.Bool() && (exempt.Exists() || soldToEUConsumer)
+		return needsIDs && !hasAll(product, `ProductIdentifier.#(ProductIDTypeCode=="0100") ProductIdentifier.#(ProductIDTypeCode=="0200")`)
 	}
 	wrongIDType := func(id gjson.Result) bool { return !wire.OneOf(id.Str, "1002 1005 0005") }
 	consigneeIDs := s.Get(`GlobalTaxInformation.AgentTaxIdentificationNumber.#(AgentRole=="30")#.TaxIdentificationNumber.#.IDNumberTypeCode|@flatten`)
@@ -39,12 +43,12 @@ func (s shipment) formRules() []rule {
 	rules := []rule{
 		{s.isReturn && (invoice || s.hasForm("11")) || !s.isReturn && s.hasForm("05"), "128001", "A return takes the partial invoice, and no other shipment does."},
 		{!s.has("ShipFrom.Phone.Number"), "120309", "International forms need the sender's phone number."},
-		{!forms.Get("Product.0").Exists() || forms.Get("Product.50").Exists(), "128039", "The number of products must be from 1 to 50."},
+		{!forms.Get("Product.0").Exists() || forms.Get("Product.1000").Exists(), "128222", "The number of products must be from 1 to 1000."},
 		{invoice && !hasAll(forms, "InvoiceNumber InvoiceDate ReasonForExport CurrencyCode"), "128066", "The invoice needs a number, date, reason and currency."},
 		{invoice && s.anyProduct(lacks("Description.0 Unit.Number Unit.Value PartNumber OriginCountryCode")), "128047", "A product lacks a field of the invoice."},
 		{invoice && !hasAll(forms, "Contacts.SoldTo.AttentionName"), "10002", "The invoice needs SoldTo."},
-		{intoEU && !s.has("ShipperType ConsigneeType ShipmentServiceOptions.EUDeMinimisIndicator "+formsPath+".ReasonForExport"), "10002", "A field for imports into the EU is missing."},
-		{intoEU && s.anyProduct(unmarked), "10002", "A product without a standardised id needs the special condition code."},
+		{intoEU && !s.has("ShipperType ConsigneeType "+formsPath+".ReasonForExport"), "10002", "A field for imports into the EU is missing."},
+		{s.anyProduct(unidentified), "10002", "A product that is not exempt needs the merchant's and the manufacturer's id."},
 		{slices.ContainsFunc(consigneeIDs.Array(), wrongIDType), "10002", "The type of the consignee's tax id is not valid."},
 		{slices.ContainsFunc(ids.Array(), lacks("IDNumberRequestingCntryCd")), "10002", "A tax id needs the requesting country."},
 	}
