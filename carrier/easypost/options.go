@@ -3,10 +3,12 @@ package easypost
 import (
 	"cmp"
 	"maps"
+	"strings"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/calendar"
 	"waybill/carrier/internal/carrierhttp"
+	"waybill/carrier/internal/geo"
 	"waybill/carrier/internal/limits"
 	"waybill/carrier/internal/units"
 )
@@ -30,6 +32,17 @@ var (
 // only for USPS. It checks to_address, which is the sender of a return.
 func (a *Adapter) canSkipAddressCheck(s carrier.Shipment) bool {
 	return a.company() == "usps" && !s.Return
+}
+
+// carrierOptions returns the options that only the account's carrier reads. UPS may hold a parcel that enters the EU without
+// the types of its parties, and EasyPost does not derive them from commerce_type. The names of all of EasyPost's UPS carriers,
+// such as UPSDAP, start with UPS.
+func (a *Adapter) carrierOptions(s carrier.Shipment) object {
+	entersEU := geo.InEU(s.ShipTo.Country) && !geo.InEU(s.ShipFrom.Country)
+	if !strings.HasPrefix(a.company(), "ups") || s.Customs == nil || s.Customs.Buyer == "" && !entersEU {
+		return nil
+	}
+	return object{"ups": object{"shipper_type": "business", "consignee_type": cmp.Or(s.Customs.Buyer, "not_applicable")}}
 }
 
 func (w *orderedShipment) addOptions(s carrier.Shipment) {

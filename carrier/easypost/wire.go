@@ -75,7 +75,7 @@ func (a *Adapter) newShipment(reference string, s carrier.Shipment) orderedShipm
 		FromAddress: newAddress(s.ShipFrom),
 		ReturnTo:    returnAddress(s),
 		Parcel:      newParcel(s),
-		Options:     object{"label_format": strings.ToUpper(string(s.Format))},
+		Options:     object{"label_format": strings.ToUpper(string(s.Format)), "carrier_options": a.carrierOptions(s)},
 	}
 	w.addOptions(s)
 	w.addGoods(a.company(), s)

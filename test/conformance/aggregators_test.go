@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/stretchr/testify/require"
+	"github.com/tidwall/gjson"
 
 	"waybill/carrier"
 	"waybill/test/accounts"
@@ -27,6 +28,15 @@ func withoutPhone(s *carrier.Shipment) { s.ShipTo.Phone = "" }
 func toMexico(s *carrier.Shipment) {
 	s.ShipTo.Country, s.ShipTo.State, s.ShipTo.PostalCode, s.ShipTo.Phone = "MX", "Jalisco", "44100", "+52 33 1234 5678"
 	s.Customs.Items[0].Description = "Knitted cotton jumper with long sleeves"
+}
+
+func toConsumer(s *carrier.Shipment) {
+	s.Customs.Buyer, s.Customs.Items[0].ProductIDs = "consumer", carrier.ProductIDs{Merchant: "JMP-7", Manufacturer: "AC-19"}
+}
+
+func toReunionConsumer(s *carrier.Shipment) {
+	toConsumer(s)
+	s.ShipTo.Country, s.ShipTo.PostalCode, s.ShipTo.Phone = "RE", "97400", "+262 262 40 12 34"
 }
 
 const byPost = "usps_priority_mail_international"
@@ -49,6 +59,10 @@ var aggregatorOrders = map[string]aggregatorOrder{
 	"EasyPostPostalReturn": {"easypost", "", comingBack, "/return /ship_from/country"},
 	"EasyPostPostalPhone":  {"easypost", "", withoutPhone, `"country":"FR"`},
 	"EasyPostCourierPhone": {"easypost", "NextDayAir", withoutPhone, "/ship_to/phone"},
+
+	// https://docs.easypost.com/guides/usps-ship-eu-regulatory-updates-guide lists Réunion among the destinations that need these fields.
+	"EasyPostReunionBuyer": {"easypost", "", toReunionConsumer, `"commerce_type":"B2C"`},
+	"EasyPostReunionIDs":   {"easypost", "", toReunionConsumer, `"manufacturer_product_id":"AC-19"`},
 }
 
 // place checks the order, and quotes and buys it if it is accepted.
@@ -84,6 +98,45 @@ func TestAggregatorOrders(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			o.place(t)
+		})
+	}
+}
+
+// The sources are https://docs.easypost.com/guides/ups-eu-regulatory-updates-guide and ShipmentOptions in EasyPost/easypost-go.
+func TestUPSThroughEasyPostIsToldWhoBuys(t *testing.T) {
+	t.Parallel()
+	gift := func(s *carrier.Shipment) { s.Customs.Contents, s.Customs.Buyer = "gift", "" }
+	toNorway := func(s *carrier.Shipment) {
+		s.ShipTo.Country, s.ShipTo.PostalCode, s.ShipTo.Phone = "NO", "0150", "+47 22 00 00 00"
+	}
+	for name, tt := range map[string]struct {
+		carrier string
+		change  func(*carrier.Shipment)
+		want    string
+	}{
+		"Consumer":        {"UPS", toConsumer, "consumer"},
+		"Business":        {"UPS", func(*carrier.Shipment) {}, "business"},
+		"Gift":            {"UPS", gift, "not_applicable"},
+		"Wallet":          {"UPSDAP", toConsumer, "consumer"},
+		"MailInnovations": {"UPSMailInnovations", toConsumer, "consumer"},
+		"OutsideTheEU":    {"UPS", toNorway, "business"},
+		"GiftElsewhere":   {"UPS", func(s *carrier.Shipment) { gift(s); toNorway(s) }, ""},
+		"ReturnIntoTheEU": {"UPS", func(s *carrier.Shipment) { gift(s); s.Return = true }, "not_applicable"},
+		"ReturnFromTheEU": {"UPS", func(s *carrier.Shipment) { gift(s); comingBack(s) }, ""},
+		"USPS":            {"USPS", toConsumer, ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			set, s := accounts.Start(t, "carrier: USPS", "carrier: "+tt.carrier), plain("easypost")
+			toFrance(&s, "easypost")
+			tt.change(&s)
+			set.Buy(t.Context(), "easypost", s)
+			created, want := set.Exchanges()[0], ""
+			require.Equal(t, http.StatusCreated, created.Status, "%s", created.Response)
+			if tt.want != "" {
+				want = `{"ups":{"consignee_type":"` + tt.want + `","shipper_type":"business"}}`
+			}
+			require.Equal(t, want, gjson.GetBytes(created.Request, "shipment.options.carrier_options").Raw)
 		})
 	}
 }

@@ -55,6 +55,8 @@ func (o orderRequest) validate(ratesOnly bool) (field, message string) {
 		return "parcel.weight", "is in ounces and above the limit"
 	case formats[order.Options.LabelFormat] == "":
 		return "options.label_format", "must be PNG, PDF or ZPL"
+	case !isPartyType(order.Options.Carriers.UPS.Shipper), !isPartyType(order.Options.Carriers.UPS.Consignee):
+		return "options.carrier_options.ups", "types must be business, consumer or not_applicable"
 	case order.Service != "" && len(order.CarrierAccounts) == 0:
 		return "carrier_accounts", "cannot be blank"
 	}
@@ -80,6 +82,10 @@ func (o orderRequest) validate(ratesOnly bool) (field, message string) {
 		return "customs_info.contents_explanation", "cannot be blank"
 	}
 	return "", ""
+}
+
+func isPartyType(value string) bool {
+	return value == "" || wire.OneOf(value, "business consumer not_applicable")
 }
 
 // invalidField returns the name of the first missing or invalid field, or "".

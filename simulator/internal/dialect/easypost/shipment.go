@@ -89,6 +89,13 @@ type options struct {
 	Invoice      jsontext.Value `json:"invoice_number,omitzero"`
 	Commerce     jsontext.Value `json:"commerce_type,omitzero"`
 
+	Carriers struct {
+		UPS struct {
+			Shipper   string `json:"shipper_type,omitzero"`
+			Consignee string `json:"consignee_type,omitzero"`
+		} `json:"ups,omitzero"`
+	} `json:"carrier_options,omitzero"`
+
 	Hazmat       string `json:"hazmat,omitzero"`
 	Alcohol      bool   `json:"alcohol,omitzero"`
 	DryIce       bool   `json:"dry_ice,omitzero"`
