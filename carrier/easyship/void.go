@@ -46,7 +46,7 @@ func readVoid(a carrierhttp.Answer) carrierhttp.VoidReport {
 		}
 		return carrierhttp.UnreadableVoid()
 	case http.StatusBadRequest, http.StatusNotFound, http.StatusUnprocessableEntity:
-		report.Refused = c.Code != "" && c.Code != "api_error"
+		report.Refused = c.Code != "" && c.Code != "api_error" && c.Code != "invalid_endpoint"
 		if carrierhttp.MentionsFunds(a.Reason(carrier.Shipment{})) {
 			report.Fault = carrier.OutOfFunds
 		}

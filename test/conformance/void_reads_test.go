@@ -79,6 +79,12 @@ func TestRefusalOfAMissingLabelIsFinal(t *testing.T) {
 	})
 }
 
+// Easyship's list of errors has this code for a route that does not exist, which says nothing about the label.
+func TestEasyshipVoidIsNotRefusedByAMissingRoute(t *testing.T) {
+	t.Parallel()
+	newVoidTrial(t, accounts.Start(t), "easyship").require(t, carrier.VoidUnknown, http.StatusNotFound, "invalid_endpoint", "")
+}
+
 // The outbox accepts an unconfirmed refusal after its last attempt. An order with a refunded piece must not end that way.
 func TestEasyPostOrderHasAnUnconfirmedRefusalOnlyWhileItIsWhole(t *testing.T) {
 	t.Parallel()
