@@ -77,8 +77,8 @@ var undecidedCodes = []string{
 
 // These families of codes are inferred from the names in EasyPost's list of errors.
 var (
-	fundsCode     = regexp.MustCompile(`^(PAYMENT_REQUIRED$|(BANK_ACCOUNT|CREDIT_CARD|BILLING)\.)|INSUFFICIENT_FUNDS`)
-	accountCode   = regexp.MustCompile(`^((UNAUTHORIZED|FORBIDDEN)$|(APIKEY|CARRIER_ACCOUNT|MODE)\.)`)
+	fundsCode     = regexp.MustCompile(`^(PAYMENT_REQUIRED$|(BANK_ACCOUNT|CREDIT_CARD|BILLING|USER\.CHARGE)\.)|INSUFFICIENT_FUNDS`)
+	accountCode   = regexp.MustCompile(`^((UNAUTHORIZED|FORBIDDEN)$|(APIKEY|CARRIER_ACCOUNT|MODE|USER)\.)`)
 	transientCode = regexp.MustCompile(`^ADDRESS\.VERIFY\.(UPSTREAM_)?UNAVAILABLE$`)
 	orderCode     = regexp.MustCompile(`^(PARAMETER|ADDRESS|PARCEL|CUSTOMS_INFO|CUSTOMS_ITEM)\.`)
 )

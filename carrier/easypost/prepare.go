@@ -47,6 +47,14 @@ func refused(outcome carrier.Outcome, code, message string) carrier.Preparation 
 	return carrier.Preparation{Refusal: carrier.Result{Outcome: outcome, Code: code, Message: message}}
 }
 
+// misconfigured is a refusal that the account's configuration has probably caused. It rejects the order only if the account
+// sells others.
+func misconfigured(code, message string) carrier.Preparation {
+	p := refused(carrier.NotBought, code, carrier.Sanitise(message))
+	p.Refusal.AccountFault, p.Refusal.FaultMayBeOrder = carrier.BadCredentials, true
+	return p
+}
+
 // judgePrepared never knows an unknown: a shipment that may or may not have been made buys no label. One
 // that comes back sold, which nothing that is sent asks for, is paid for all the same: it is looked up.
 func (a *Adapter) judgePrepared(p carrier.Purchase, answer carrierhttp.Answer) carrier.Preparation {
@@ -89,6 +97,9 @@ func (a *Adapter) judgeRates(p carrier.Purchase, s shipment) carrier.Preparation
 	switch {
 	case !ok && a.rated(s.Rates.Value) && !carrierhttp.MentionsFailure(a.reason(s), p.Shipment):
 		return refused(carrier.Rejected, codeNoRate, a.notOffered(s.Rates.Value, p.Shipment.Service))
+	case !ok && len(a.messages(s)) == 0:
+		// EasyPost reports a carrier's failure to rate as a message, so silence suggests that the carrier is not connected.
+		return misconfigured(codeNoRates, a.reason(s))
 	case !ok:
 		// Either the shipment or an outage may have kept the carrier from rating.
 		unrated := refused(carrier.NotBought, codeNoRates, carrierhttp.Redact(a.reason(s), p.Shipment))
@@ -96,7 +107,7 @@ func (a *Adapter) judgeRates(p carrier.Purchase, s shipment) carrier.Preparation
 		unrated.Refusal = carrierhttp.AttributeUnsold(unrated.Refusal, a.reason(s), p.Shipment)
 		return unrated
 	case cost.Currency != a.cfg.Currency:
-		return refused(carrier.Rejected, codeRateCurrency, "the rate is not in the account's currency")
+		return misconfigured(codeRateCurrency, "the rate is in "+cost.Currency+", but the account's currency is "+a.cfg.Currency)
 	case limit != nil && cost.Cents > *limit:
 		return refused(carrier.Rejected, codeRateTooDear, fmt.Sprintf("the rate of %s %s is above max_cost_cents; nothing was bought", cost.Decimal(), cost.Currency))
 	}
@@ -141,24 +152,28 @@ func (a *Adapter) choose(rates []rate, service string) (chosen rate, cost carrie
 	return chosen, cost, ok
 }
 
-// reason is what the configured carrier says about having no rates.
-func (a *Adapter) reason(s shipment) string {
-	var messages []string
+// messages returns what the configured carrier says about having no rates.
+func (a *Adapter) messages(s shipment) (messages []string) {
 	for _, m := range s.Messages.Value {
 		if said := text(m.Message); m.Carrier == a.cfg.Carrier && said != "" {
 			messages = append(messages, said)
 		}
 	}
-	if len(messages) > 0 {
-		slices.Sort(messages) // An order is rejected only if it gets the same message repeatedly.
-		return strings.Join(slices.Compact(messages), "; ")
+	slices.Sort(messages) // An order is rejected only if it gets the same message repeatedly.
+	return slices.Compact(messages)
+}
+
+// reason explains why the configured carrier has no rates.
+func (a *Adapter) reason(s shipment) string {
+	if messages := a.messages(s); len(messages) > 0 {
+		return strings.Join(messages, "; ")
 	}
 	rated := map[string]bool{}
 	for _, r := range s.Rates.Value {
 		rated[r.Carrier] = true
 	}
 	if len(rated) == 0 {
-		return "the carrier has rated nothing"
+		return "the carrier has rated nothing; check that " + a.cfg.Carrier + " is enabled at EasyPost"
 	}
 	return fmt.Sprintf("no rates for options.carrier %s and its carrier_account; EasyPost returned rates from %s",
 		a.cfg.Carrier, strings.Join(slices.Sorted(maps.Keys(rated)), ", "))

@@ -34,6 +34,14 @@ var (
 	loginPattern = anyOf(`access (licen[sc]e|attempts)|(api|access|oauth) (key|token)|user ?(id|name)|password|credentials?|login`,
 		`authenticat(e|ion)|(shipper|meter) ?number`)
 
+	// setupPattern matches a problem of the account's configuration or plan. The second line has the terms of USPS's errors.
+	setupPattern = anyOf(`carrier_id|courier is not found|upgrade your (\w+ )?(plan|subscription)|(your|inactive|expired) subscription`,
+		`eps account|accounttype of|manifestmid|crid|provider is not configured|enrolled in usps ship outbound|roles|payer role required|payment auth token`)
+
+	// exhaustedPattern matches an account that has run out of tracking numbers, or of its plan's allowance.
+	exhaustedPattern = anyOf(`available serial|all serials are|(no|out of) (more |available )?(tracking|serial) numbers`,
+		`(tracking|serial) numbers? (\w+ ){0,3}(exhausted|depleted|used up)`, `(monthly|plan|subscription) (\w+ )?(limit|quota|allowance)`)
+
 	// payerPattern matches a problem of the account that pays, which the order may name itself.
 	payerPattern = anyOf(`(invalid|missing) (\w+ )?account|credit ?card|payment method`,
 		`account (\w+ ){0,3}(invalid|missing|suspended|disabled|locked|closed|inactive|expired|on hold|past due|not (active|valid|found))`)
@@ -111,11 +119,13 @@ func AttributeUnsold(r carrier.Result, message string, s carrier.Shipment) carri
 	case r.AccountFault != "", r.Outcome != carrier.Rejected && !r.AboutOrder:
 	case mentions(outagePattern, message, s):
 		r.Outcome, r.AboutOrder = carrier.NotBought, false
+	case mentions(exhaustedPattern, message, s):
+		r.Outcome, r.AboutOrder, r.AccountFault = carrier.NotBought, false, carrier.BadCredentials
 	case MentionsFailure(message, s):
 		r.Outcome, r.AboutOrder, r.Outage = carrier.NotBought, true, true
 	case MentionsFunds(r.Message) && s.Billing == nil:
 		r.Outcome, r.AboutOrder, r.AccountFault = carrier.NotBought, false, carrier.OutOfFunds
-	case mentions(loginPattern, message, s),
+	case mentions(loginPattern, message, s), mentions(setupPattern, message, s),
 		mentions(payerPattern, message, s) && s.Billing == nil && !scopePattern.MatchString(strings.ToLower(message)):
 		r.Outcome, r.AboutOrder, r.AccountFault, r.FaultMayBeOrder = carrier.NotBought, false, carrier.BadCredentials, true
 	case mentions(troublePattern, message, s) && (r.AboutOrder || mentions(unratedPattern, message, s)):
