@@ -38,11 +38,15 @@ func (a *Adapter) canSkipAddressCheck(s carrier.Shipment) bool {
 // the types of its parties, and EasyPost does not derive them from commerce_type. The names of all of EasyPost's UPS carriers,
 // such as UPSDAP, start with UPS.
 func (a *Adapter) carrierOptions(s carrier.Shipment) object {
-	entersEU := geo.InEU(s.ShipTo.Country) && !geo.InEU(s.ShipFrom.Country)
+	entersEU := geo.InPostalEU(s.ShipTo.Country) && !geo.InEU(s.ShipFrom.Country)
 	if !strings.HasPrefix(a.company(), "ups") || s.Customs == nil || s.Customs.Buyer == "" && !entersEU {
 		return nil
 	}
-	return object{"ups": object{"shipper_type": "business", "consignee_type": cmp.Or(s.Customs.Buyer, "not_applicable")}}
+	consignee := cmp.Or(s.Customs.Buyer, "not_applicable")
+	if s.Return { // A return goes to the account's holder.
+		consignee = "business"
+	}
+	return object{"ups": object{"shipper_type": "business", "consignee_type": consignee}}
 }
 
 func (w *orderedShipment) addOptions(s carrier.Shipment) {

@@ -121,7 +121,9 @@ func TestUPSThroughEasyPostIsToldWhoBuys(t *testing.T) {
 		"MailInnovations": {"UPSMailInnovations", toConsumer, "consumer"},
 		"OutsideTheEU":    {"UPS", toNorway, "business"},
 		"GiftElsewhere":   {"UPS", func(s *carrier.Shipment) { gift(s); toNorway(s) }, ""},
-		"ReturnIntoTheEU": {"UPS", func(s *carrier.Shipment) { gift(s); s.Return = true }, "not_applicable"},
+		"ReturnIntoTheEU": {"UPS", func(s *carrier.Shipment) { gift(s); s.Return = true }, "business"},
+		"ConsumerReturn":  {"UPS", func(s *carrier.Shipment) { toConsumer(s); comingBack(s) }, "business"},
+		"GiftToReunion":   {"UPS", func(s *carrier.Shipment) { toReunionConsumer(s); gift(s) }, "not_applicable"},
 		"ReturnFromTheEU": {"UPS", func(s *carrier.Shipment) { gift(s); comingBack(s) }, ""},
 		"USPS":            {"USPS", toConsumer, ""},
 	} {
