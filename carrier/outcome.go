@@ -72,6 +72,10 @@ type Result struct {
 	// account. Such an order is rejected if it keeps getting the fault while others succeed.
 	FaultMayBeOrder bool
 
+	// FaultOfService is true if the AccountFault is certainly the account's, but may be limited to the order's service or
+	// direction, as a missing contract is. Such orders wait, and the account keeps selling to others.
+	FaultOfService bool
+
 	// Unreadable is set if the carrier sent a complete response that the adapter could not interpret.
 	// It is nil for timeouts, broken connections and server errors. Only with Unknown.
 	Unreadable *UnreadableResponse

@@ -29,18 +29,28 @@ var refusals = carrierhttp.Refusals{
 }
 
 // USPS sends all its errors with status 400. These are the codes of its error inventory
-// (USPS/api-examples) that are not about the order. A missing contract or enrolment for one product
-// (160131, 160212, 160255, 160303) rejects the order, so that it does not hold all other products.
+// (USPS/api-examples) that are not about the order.
 var (
 	fundsCodes   = []string{"100003", "100004", "100006", "100007"}
 	accountCodes = []string{
 		"100001", "100002", // the payment account is unknown or inactive
-		"160302", "160305", "160173", "160259", "160290", "160332", // not enrolled or not set up
+		"160302", "160173", "160259", "160290", "160332", "160088", "030033", // not enrolled or not set up
+		"160154", "160207", "160208", "160391", "160392", // the account's type
 		"160215", "160218", "160219", "160220", "160221", "160222", "160223", "160224", "160225", // payment roles
 		"160226", "160227", "160228", "160229", "160254", "160289", "160369", "160372", "160390",
 	}
+
+	// serviceCodes are faults of the account that leave its other services selling.
+	serviceCodes = []string{
+		codeNoSerials,
+		"160303", "160304", "160305", // not enrolled for returns or for exports
+		"160212", "160255", // no contract for the mail class
+	}
 	transientCodes = append([]string{"100005", "160368", "160377"}, addressCheckCodes...)
 )
+
+// codeNoSerials means that the mailer id has no free serial number for the label's service type.
+const codeNoSerials = "160426"
 
 // addressCheckCodes say that USPS could not check an address. The cause may be that address or an outage.
 var addressCheckCodes = []string{"160311", "160312"}
@@ -61,8 +71,11 @@ func judge(p carrier.Purchase, a carrierhttp.Answer) carrier.Result {
 	if result.Outcome == carrier.Unknown {
 		return result
 	}
-	result.AccountFault = c.fault()
-	if carrierhttp.MentionsFunds(result.Message) {
+	result.AccountFault, result.FaultOfService = c.fault(), c.has(serviceCodes)
+	if c.has([]string{codeNoSerials}) {
+		result.Message = carrier.Sanitise("USPS has run out of tracking numbers for this service. Set another mid in carriers.yaml. " + result.Message)
+	}
+	if carrierhttp.MentionsFunds(result.Message) && !result.FaultOfService {
 		result.AccountFault = carrier.OutOfFunds
 	}
 	if result.AccountFault != "" || c.has(transientCodes) {
@@ -137,7 +150,7 @@ func (c complaint) fault() carrier.AccountFault {
 	switch {
 	case c.has(fundsCodes):
 		return carrier.OutOfFunds
-	case c.has(accountCodes):
+	case c.has(accountCodes), c.has(serviceCodes):
 		return carrier.BadCredentials
 	}
 	return ""
@@ -150,7 +163,7 @@ func refusalError(a carrierhttp.Answer) error {
 	switch fault := c.fault(); {
 	case !documented:
 		return a.Err()
-	case a.Status == http.StatusBadRequest && fault != "":
+	case a.Status == http.StatusBadRequest && fault != "" && !c.has(serviceCodes):
 		return fmt.Errorf("%w: %w", a.Err(), &carrier.AccountError{Fault: fault, Code: code})
 	}
 	return fmt.Errorf("%w (error %s)", a.Err(), code)

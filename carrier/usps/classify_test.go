@@ -1,6 +1,8 @@
 package usps
 
 import (
+	"net/http"
+	"strings"
 	"testing"
 	"time"
 
@@ -40,6 +42,21 @@ func TestJudgeRefusals(t *testing.T) {
 		"DuplicateNames":    {answer(400, `{"error": {"code": "400", "code": "400"}}`), carrier.Unknown, "http_400"},
 		"ErrorsIsAnotherOf": {answer(400, `{"error": {"code": "400", "errors": "x"}}`), carrier.Unknown, "http_400"},
 	})
+}
+
+// The codes are those of USPS/api-examples at 2042526. Their messages are left out, because the code alone must decide.
+func TestAccountFaultsNeverBlameTheOrder(t *testing.T) {
+	t.Parallel()
+	for code, ofService := range map[string]bool{
+		"160426": true, "160255": true, "160212": true, "160303": true, "160304": true, "160305": true,
+		"160302": false, "160088": false, "030033": false, "160391": false, "160392": false, "100002": false,
+	} {
+		a, _ := newStand(t, blind, func(w http.ResponseWriter, _ *http.Request) { refuseCode(w, code, strings.Repeat("No. ", 90)) })
+		r := a.Buy(t.Context(), goodPurchase())
+		require.Equal(t, []any{carrier.NotBought, carrier.BadCredentials, code, ofService}, []any{r.Outcome, r.AccountFault, r.Code, r.FaultOfService})
+		require.False(t, r.FaultMayBeOrder || r.AboutOrder, code)
+		require.Equal(t, code == "160426", strings.Contains(carrier.Sanitise(r.Message), "mid in carriers.yaml"), code)
+	}
 }
 
 func TestRetryAfter(t *testing.T) {

@@ -33,7 +33,7 @@ func TestScanFormIsFetchedAgainOnALaterMailingDate(t *testing.T) {
 	}
 }
 
-func refuseForm(w http.ResponseWriter, code, detail string) {
+func refuseCode(w http.ResponseWriter, code, detail string) {
 	w.WriteHeader(http.StatusBadRequest)
 	_, _ = fmt.Fprintf(w, `{"error": {"code": "400", "errors": [{"code": %q, "detail": %q}]}}`, code, detail)
 }
@@ -51,9 +51,9 @@ func TestRefusedKeyDoesNotFailAScanForm(t *testing.T) {
 	for _, code := range []string{"160436", "160437"} {
 		a, _ := newStand(t, blind, func(w http.ResponseWriter, r *http.Request) {
 			if r.Header.Get(keyHeader) != "" {
-				refuseForm(w, code, "The key cannot be used.")
+				refuseCode(w, code, "The key cannot be used.")
 			} else {
-				refuseForm(w, "160040", "barcode 9400000000000000000000 is already part of another SCAN Form with efn 9275")
+				refuseCode(w, "160040", "barcode 9400000000000000000000 is already part of another SCAN Form with efn 9275")
 			}
 		})
 		want := []carrier.ManifestForm{{ID: "9275", TrackingNos: []string{"9400000000000000000000"}, DocumentLost: true}}
@@ -72,7 +72,7 @@ func TestScanFormWithoutAnImageMayGetOneLater(t *testing.T) {
 func TestLabelsOfTwoManifestMIDsAreDivided(t *testing.T) {
 	t.Parallel()
 	a, _ := newStand(t, blind, func(w http.ResponseWriter, _ *http.Request) {
-		refuseForm(w, "160165", "barcodes cannot be grouped together in a SCAN Form due to Manifest MID mismatch")
+		refuseCode(w, "160165", "barcodes cannot be grouped together in a SCAN Form due to Manifest MID mismatch")
 	})
 	res := a.Manifest(t.Context(), formRequest(3))
 	require.Equal(t, carrier.ManifestRejected, res.Outcome)

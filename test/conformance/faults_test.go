@@ -32,7 +32,7 @@ func TestAccountFaultsNeverRejectTheOrder(t *testing.T) {
 			require.Equal(t, carrier.NotBought, r.Outcome, fault)
 			require.Equal(t, want, r.AccountFault)
 			require.False(t, r.AboutOrder)
-			validation := fault == simulator.AccountRefused && slices.Contains([]string{"usps", "ups", "fedex", "shipengine"}, kind)
+			validation := fault == simulator.AccountRefused && slices.Contains([]string{"ups", "fedex", "shipengine"}, kind)
 			require.Equal(t, validation, r.FaultMayBeOrder, fault)
 		}
 	})

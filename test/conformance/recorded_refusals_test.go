@@ -122,6 +122,8 @@ var uspsVerdicts = map[string]verdict{
 	"100005": wantRetry, "160311": wantRetry, "160312": wantRetry, "160368": wantRetry, "160377": wantRetry,
 	"160173": wantHeld, "160259": wantHeld, "160289": wantHeld, "160290": wantHeld,
 	"160302": wantHeld, "160305": wantHeld, "160332": wantHeld, "160369": wantHeld,
+	"160088": wantHeld, "160255": wantHeld, "160303": wantHeld, "160304": wantHeld, "160426": wantHeld,
+	"160207": wantHeld, "160208": wantHeld, "160212": wantHeld, "030033": wantHeld,
 }
 
 // inventoryRefusals turns each row of USPS's error inventory into a response. Rows for other routes are replayed at the
