@@ -33,11 +33,15 @@ var refusals = carrierhttp.Refusals{
 // out of time (inferred): nothing is known of an order that somebody stopped waiting for.
 var unsure = regexp.MustCompile(`^(INTERNAL|SYSTEM|SERVICE\.UNAVAILABLE)\.|\bTIME\.?OUT\b`)
 
-// accountCode and paymentCode match refusals of the account. The specification names
-// ACCOUNTNUMBER.REGISTRATION.REQUIRED, SHIPMENT.USER.UNAUTHORIZED, NOT.AUTHORIZED.ERROR and
-// LOGIN.REAUTHENTICATE.ERROR; the rest of each family is inferred.
+// These patterns match refusals of an account. FedEx has many such codes and its specifications name only a few, so
+// the patterns match the words that the known codes have in common.
 var (
-	accountCode = regexp.MustCompile(`^((SHIPPER|SHIPMENT)\.)?ACCOUNT(NUMBER)?\.|\bUSER\.UNAUTHORIZED|^(NOT\.AUTHORIZED|FORBIDDEN|LOGIN)\.`)
+	// accessCode is about the credentials or what they may order, so it is always about the configured account.
+	accessCode = regexp.MustCompile(`(UN|NOT\.?)AUTHORIZED|AUTHENTICAT|^(FORBIDDEN|LOGIN)\.|^CUSTOMER\..*\.INELIGIBLE$|` +
+		`^(SHIPPER|USER)\.ACCOUNT|^ACCOUNT(NUMBER\.REGISTRATION|\.NUMBERORKEY)\.`)
+
+	// accountCode and paymentCode may also be about a payer that the order names.
+	accountCode = regexp.MustCompile(`ACCOUNT`)
 	paymentCode = regexp.MustCompile(`\bCREDIT\.?CARD\b`)
 )
 
@@ -58,9 +62,9 @@ func judge(p carrier.Purchase, currency string, a carrierhttp.Answer) carrier.Re
 		RetryAfter: a.RetryAfter(),
 		Answered:   true,
 	}
-	// With another payer, the account in question may be the one that the order names.
-	if fault := found.fault(); fault != "" && result.Outcome == carrier.Rejected && p.Shipment.Billing == nil {
-		result.Outcome, result.AccountFault = carrier.NotBought, fault
+	if fault := found.fault(p.Shipment); fault != "" && result.Outcome == carrier.Rejected {
+		// The account may be unfit only for this order's service or goods.
+		result.Outcome, result.AccountFault, result.FaultMayBeOrder = carrier.NotBought, fault, fault == carrier.BadCredentials
 	}
 	if a.Status == http.StatusTooManyRequests {
 		result.RetryAfter = cmp.Or(result.RetryAfter, window)
@@ -110,12 +114,13 @@ func (c complaints) first() complaint {
 	return c[0]
 }
 
-func (c complaints) fault() carrier.AccountFault {
+// fault returns the first fault of the configured account among the errors, if any.
+func (c complaints) fault(s carrier.Shipment) carrier.AccountFault {
 	for _, e := range c {
-		switch {
-		case paymentCode.MatchString(e.Code):
+		switch ownPayer := s.Billing == nil; {
+		case ownPayer && paymentCode.MatchString(e.Code):
 			return carrier.OutOfFunds
-		case accountCode.MatchString(e.Code):
+		case accessCode.MatchString(e.Code), ownPayer && accountCode.MatchString(e.Code):
 			return carrier.BadCredentials
 		}
 	}

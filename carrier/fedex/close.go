@@ -68,7 +68,7 @@ func (a *Adapter) FindManifest(ctx context.Context, r carrier.ManifestRequest) c
 	}
 	result := judgeClose(answer, r)
 	switch refused := slices.Contains([]int{http.StatusUnauthorized, http.StatusForbidden, http.StatusTooManyRequests}, answer.Status); {
-	case refused, readErrors(answer).fault() != "":
+	case refused, readErrors(answer).fault(carrier.Shipment{}) != "":
 		result.Outcome = carrier.ManifestUnknown
 	case result.Outcome == carrier.ManifestRejected:
 		// FedEx documents no code for a miss. A second close is harmless, because it takes only open labels.
@@ -107,6 +107,7 @@ type closePart struct {
 func judgeClose(a carrierhttp.Answer, r carrier.ManifestRequest) carrier.ManifestResult {
 	found := readErrors(a)
 	code, message := found.first().Code, a.Reason(r.Shipment)
+	outage := carrierhttp.MentionsFailure(a.UnredactedReason(), r.Shipment)
 	var body struct {
 		Output *struct {
 			Documents []closeDocument `json:"closeDocuments"`
@@ -114,7 +115,7 @@ func judgeClose(a carrierhttp.Answer, r carrier.ManifestRequest) carrier.Manifes
 		} `json:"output"`
 	}
 	switch {
-	case slices.ContainsFunc(found, func(e complaint) bool { return unsure.MatchString(e.Code) }):
+	case found.ownFailure(), a.Status == http.StatusBadRequest && outage:
 		return a.ManifestUnknown(carrierhttp.SharedQuota, code, message)
 	case a.Status != http.StatusOK || len(found) > 0 || !a.Decode(&body) || body.Output == nil:
 		return a.ManifestFailure(carrierhttp.SharedQuota, code, message)
@@ -122,6 +123,8 @@ func judgeClose(a carrierhttp.Answer, r carrier.ManifestRequest) carrier.Manifes
 	manifests := slices.DeleteFunc(body.Output.Documents, func(d closeDocument) bool { return d.Type != manifestType })
 	switch alert := body.Output.Alerts.first(); {
 	case len(manifests) > 0:
+	case body.Output.Alerts.ownFailure(), outage:
+		return a.ManifestUnknown(carrierhttp.SharedQuota, alert.Code, message)
 	case alert.Code != "": // It says why nothing was closed.
 		return carrier.ManifestResult{Outcome: carrier.ManifestRejected, Code: carrier.Sanitise(alert.Code), Message: message}
 	default:

@@ -40,9 +40,9 @@ func readVoid(a carrierhttp.Answer) carrierhttp.VoidReport {
 	var v struct {
 		Errors complaints `json:"errors"`
 		Output struct {
-			Shipment *bool  `json:"cancelledShipment"`
-			History  bool   `json:"cancelledHistory"`
-			Message  string `json:"message"`
+			Shipment *bool                           `json:"cancelledShipment"`
+			History  bool                            `json:"cancelledHistory"`
+			Alerts   carrierhttp.Lenient[complaints] `json:"alerts"`
 		} `json:"output"`
 	}
 	if !a.Decode(&v) {
@@ -50,20 +50,23 @@ func readVoid(a carrierhttp.Answer) carrierhttp.VoidReport {
 	}
 	found, out := readErrors(a), v.Output
 	success := a.Status == http.StatusOK && len(v.Errors) == 0 && out.Shipment != nil
+	refused := classify(a.Status, found) == carrier.Rejected
 	report := carrierhttp.VoidReport{Code: found.code(a.Status)}
+	if success { // With status 200, the alerts say why the shipment was not cancelled.
+		found = out.Alerts.Value
+	}
 	switch {
 	case success && *out.Shipment:
 		return carrierhttp.VoidReport{Voided: true}
-	case success && out.History && carrierhttp.MentionsEarlierVoid(out.Message):
-		return carrierhttp.VoidReport{AlreadyVoid: true}
-	case success && out.History:
+	case slices.ContainsFunc(found, func(e complaint) bool { return slices.Contains(cancelledCodes, e.Code) }),
+		(success || refused) && carrierhttp.MentionsEarlierVoid(a.UnredactedReason()):
+		report.Code, report.AlreadyVoid = carrier.Sanitise(found.first().Code), true
+	case success && (out.History || found.ownFailure()):
 		report.Code = "not_confirmed"
 	case success:
-		report.Code, report.Refused = "not_cancelled", true
-	case slices.ContainsFunc(found, func(e complaint) bool { return slices.Contains(cancelledCodes, e.Code) }):
-		report.AlreadyVoid = true
-	case classify(a.Status, found) == carrier.Rejected:
-		report.Refused, report.Fault = true, found.fault()
+		report.Code, report.Refused, report.Fault = "not_cancelled", true, found.fault(carrier.Shipment{})
+	case refused:
+		report.Refused, report.Fault = true, found.fault(carrier.Shipment{})
 	case a.Status == http.StatusNotFound && found.first().Code == codeNotFound:
 		report.Refused = true
 	}

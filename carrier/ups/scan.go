@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"net/http"
+	"slices"
 
 	"waybill/carrier"
 	"waybill/carrier/internal/carrierhttp"
@@ -37,7 +38,7 @@ func (a *Adapter) Histories(ctx context.Context, parcels []carrier.ParcelRef) ([
 	case err != nil:
 		return nil, err
 	case answer.Status == http.StatusNotFound && e.Code != "",
-		answer.Status == http.StatusBadRequest && !e.undecided() && !accountCode.MatchString(e.Code) &&
+		answer.Status == http.StatusBadRequest && !e.undecided() && !slices.Contains(accountCodes, e.Code) &&
 			!carrierhttp.MentionsFailure(answer.UnredactedReason(), carrier.Shipment{}):
 		return unknown, nil // The number is not found or not valid.
 	case answer.Status == http.StatusUnauthorized, answer.Status == http.StatusForbidden:

@@ -44,11 +44,13 @@ func (a *Adapter) Void(ctx context.Context, r carrier.VoidRequest) carrier.VoidR
 	refusal := judgeRefusal(carrier.Shipment{}, answer)
 	tooEarly := refusal.Code == codeNotVoidable && r.Age > 0 && r.Age < voidLag
 	success := answer.Status == http.StatusOK && answer.Decode(&body) && clean(body.Response.Summary.Status.Code) == "1"
-	report := carrierhttp.VoidReport{Code: refusal.Code, Refused: refusal.Outcome == carrier.Rejected && !tooEarly}
+	report := carrierhttp.VoidReport{
+		Code: refusal.Code, Refused: refusal.Outcome == carrier.Rejected && !tooEarly, Fault: readError(answer).fault(carrier.Shipment{}),
+	}
 	switch {
 	case success && slices.ContainsFunc(body.Response.Packages, voidedPackage.live):
 		report = carrierhttp.VoidReport{Code: carrierhttp.CodePartlyVoided, Message: "UPS has voided only some pieces of the shipment"}
-	case success, refusal.Code == codeAlreadyVoided:
+	case success, slices.ContainsFunc(readErrors(answer), func(e wireError) bool { return e.Code == codeAlreadyVoided }):
 		report = carrierhttp.VoidReport{Voided: success, AlreadyVoid: !success}
 	case refusal.Code == codeNotVoidable && r.Test && a.Sandbox():
 		return carrierhttp.VoidOfTestLabel()
