@@ -138,10 +138,16 @@ func packagingOf(s carrier.Shipment) object { return coded(cmp.Or(s.Packaging, "
 // printReturnLabel is the return service for a label that the shipper passes on to the customer.
 const printReturnLabel = "9"
 
+// shipSubVersion is the first with which UPS itemises a purchase's surcharges. Later ones require further fields
+// for dangerous goods.
+const shipSubVersion = "1601"
+
 func (a *Adapter) encodeOrder(p carrier.Purchase) ([]byte, error) {
 	shipment, label := a.newOrder(p)
 	return json.Marshal(object{"ShipmentRequest": object{
-		"Request":            object{"RequestOption": "nonvalidate", "TransactionReference": object{"CustomerContext": p.Reference}},
+		"Request": object{
+			"RequestOption": "nonvalidate", "SubVersion": shipSubVersion, "TransactionReference": object{"CustomerContext": p.Reference},
+		},
 		"Shipment":           shipment,
 		"LabelSpecification": label,
 	}})

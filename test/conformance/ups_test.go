@@ -324,6 +324,14 @@ func TestUPSHighValueReport(t *testing.T) {
 	}
 }
 
+// UPS's specification says that a response has itemised charges only if the request has a subversion of at least 1601.
+func TestUPSPurchaseAsksForItsSurcharges(t *testing.T) {
+	t.Parallel()
+	set := accounts.Start(t)
+	bought(t, set.Buy(t.Context(), "ups", plain("ups")))
+	require.Equal(t, "1601", gjson.GetBytes(lastRequest(set), "ShipmentRequest.Request.SubVersion").Str)
+}
+
 func TestUPSRecordedPurchases(t *testing.T) {
 	t.Parallel()
 	set, s := accounts.Start(t), plain("ups")
