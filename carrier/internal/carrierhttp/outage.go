@@ -34,9 +34,10 @@ var (
 	loginPattern = anyOf(`access (licen[sc]e|attempts)|(api|access|oauth) (key|token)|user ?(id|name)|password|credentials?|login`,
 		`authenticat(e|ion)|(shipper|meter) ?number`)
 
-	// setupPattern matches a problem of the account's configuration or plan. The second line has the terms of USPS's errors.
+	// setupPattern matches a problem of the account's configuration or plan. The later lines have the terms of USPS's errors.
 	setupPattern = anyOf(`carrier_id|courier is not found|upgrade your (\w+ )?(plan|subscription)|(your|inactive|expired) subscription`,
-		`eps account|accounttype of|manifestmid|crid|provider is not configured|enrolled in usps ship outbound|roles|payer role required|payment auth token`)
+		`eps account|accounttype of|manifestmid|crid|provider is not configured|enrolled in usps ship|roles|payer role required|payment auth token`,
+		`approved contract|supported for pc postage providers|account(type|number): required`)
 
 	// exhaustedPattern matches an account that has run out of tracking numbers, or of its plan's allowance.
 	exhaustedPattern = anyOf(`available serial|all serials are|(no|out of) (more |available )?(tracking|serial) numbers`,
