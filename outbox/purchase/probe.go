@@ -16,7 +16,7 @@ import (
 	"waybill/outbox/problem"
 )
 
-// probe returns the probe of an account, which quotes an order that the carrier has accepted. A connector that cannot quote gets
+// probe returns the probe of an account, which quotes the order that the dispatcher names. A connector that cannot quote gets
 // the request that checks its credentials instead.
 func (s *Service) probe(a Account) dispatch.Probe {
 	return func(ctx context.Context, permit *dispatch.Permit, intentID uuid.UUID) bool {
@@ -57,7 +57,7 @@ func (s *Service) shipmentAt(ctx context.Context, adapter carrier.Carrier, inten
 	return ship, ok
 }
 
-// showsOutage judges the quote of a shipment that the carrier has accepted before. A refusal of the shipment or of the
+// showsOutage judges a probe's quote. A refusal of the shipment or of the
 // account is no outage, and neither is a request that Waybill did not send.
 func showsOutage(rates []carrier.Rate, err error) bool {
 	var response interface{ HTTPStatus() int }

@@ -970,6 +970,12 @@ var table = []mutant{
 		"good orders would wait for every bad one",
 	},
 	{
+		"probes ignore the waiting orders", "outbox/internal/dispatch/policy/trial.go",
+		one(`if len(subjects) == 0 {`, `if len(subjects) >= 0 {`),
+		"./test/outage", "TestABadBatchDoesNotStarvePackers",
+		"a batch whose quotes fail would keep the account down",
+	},
+	{
 		"a failing kind keeps its turn", "outbox/internal/dispatch/policy/kinds.go",
 		one(`len(orders[t]) >= several`, `false`),
 		"./outbox/internal/dispatch/policy", "TestLimitsHoldWhileAServiceFails",

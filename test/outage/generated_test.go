@@ -171,9 +171,13 @@ type history struct {
 	wasDown bool
 }
 
+func newHistory(t *testing.T, s scenario, rng *rand.Rand) *history {
+	return &history{scenario: s, w: newWorld(t, s.account), rng: rng}
+}
+
 func (s scenario) play(t *testing.T, rng *rand.Rand) *history {
-	w := newWorld(t, s.account)
-	h := &history{scenario: s, w: w, rng: rng}
+	h := newHistory(t, s, rng)
+	w := h.w
 	dice := map[int]*rand.Rand{} // Each order has its own, so that the order of concurrent requests does not matter.
 	seed := rng.Uint64()
 	w.gateway.subset.Store(newSubset(func(order int) failure {
@@ -206,9 +210,10 @@ func (s scenario) play(t *testing.T, rng *rand.Rand) *history {
 
 // change modifies what the gateway reads.
 func (h *history) change(apply func()) {
-	s := h.w.gateway.subset.Load()
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	if s := h.w.gateway.subset.Load(); s != nil {
+		s.mu.Lock()
+		defer s.mu.Unlock()
+	}
 	apply()
 }
 

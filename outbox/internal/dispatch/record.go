@@ -26,7 +26,7 @@ type storedMemory struct {
 
 // record is stored beside the policy's memory. Releases before 0.5.0 drop most of it, so every field may be missing.
 type record struct {
-	// Sample is the order whose shipment probes quote. It is the latest sale or, without one, the latest unknown outcome.
+	// Sample is the order that probes normally quote. It is the latest sale or, without one, the latest unknown outcome.
 	// The latter may have caused its own failure, so that its quotes fail at a healthy carrier.
 	Sample [16]byte `json:"last_unknown,omitzero"`
 

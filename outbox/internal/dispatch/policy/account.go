@@ -62,6 +62,7 @@ type Account struct {
 type Memory struct {
 	Breaker
 	Probes
+	Sparing
 	Window
 
 	// No trial purchase goes before TrialAt.

@@ -19,6 +19,9 @@ type Probes struct {
 	ProbeAt     time.Time `json:"next_probe,omitzero"`
 	ProbeFailed bool      `json:"probe_failed,omitzero"`
 
+	// ProbeResponded is true if the latest probe has succeeded. It is false until the outage's first probe ends.
+	ProbeResponded bool `json:"probe_responded,omitzero"`
+
 	// SkipBackoff is set by an operator, by a lookup that finds the latest purchase's label, or by a probe that succeeds
 	// after a failed one. ProbeUsed allows the last once per outage, because probes that fail at random would
 	// otherwise cause a trial each time.
@@ -128,7 +131,7 @@ func (a *Account) ProbeDue(now time.Time) bool {
 // EndProbe applies the result of a probe. A success waits for the purchases in flight, whose failure would undo it.
 func (a *Account) EndProbe(responded bool, now time.Time) {
 	a.ProbeAt = now.Add(min(max(TrialEvery, now.Sub(a.FirstFailure)/10), shortBackoff))
-	if !responded {
+	if a.ProbeResponded = responded; !responded {
 		a.ProbeFailed = true
 	} else if a.ProbeFailed && a.InFlight == 0 {
 		a.SkipBackoff, a.ProbeUsed, a.ProbeFailed = a.SkipBackoff || !a.ProbeUsed, true, false

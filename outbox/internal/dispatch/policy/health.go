@@ -28,7 +28,7 @@ const (
 	// DownAfter is the number of orders that trip the breaker at once if they fail without a sale in between.
 	DownAfter = 10
 
-	// DefaultDoubtBudget is also the smallest. Half of a budget trips the breaker, and the other half pays for trials.
+	// DefaultDoubtBudget is also the smallest. Half of a budget trips the breaker. Trials then follow their backoff, whatever the budget.
 	DefaultDoubtBudget = 10
 
 	// A whole budget is earned back by doubtSpan readable responses, or after doubtLife without a failure.
@@ -184,7 +184,7 @@ func (a *Account) observeFailures(v Verdict, n, first int, now time.Time) {
 	case a.Draining && worked < maxBackoff: // The outage continues, without the time in which the account has worked.
 		a.FirstFailure, a.TrialAt = a.FirstFailure.Add(worked), now
 	default:
-		a.FirstFailure, a.LeftInDoubt, a.Probes = now, false, Probes{}
+		a.FirstFailure, a.LeftInDoubt, a.Probes, a.Sparing = now, false, Probes{}, Sparing{}
 	}
 	a.Failures, a.LastFailure, a.LeftInDoubt, a.SkipBackoff = a.Failures+first, now, a.LeftInDoubt || v != Failed, false
 	if v == NeedsReview {

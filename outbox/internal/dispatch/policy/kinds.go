@@ -77,6 +77,9 @@ func (a *Account) Classify(w Work) Need {
 
 // ObserveOrder is [Account.Observe] for one order's response. An order that fails again is no further evidence.
 func (a *Account) ObserveOrder(id OrderID, t Traits, v Verdict, now time.Time) {
+	if v >= Failed || a.Tripped(now) { // Any other response may be for an order that was no trial.
+		a.endTrial(v)
+	}
 	switch isAside := a.SetsAside(t) && !a.Tripped(now); {
 	case isAside && v == Refused: // The next order takes over the trial.
 		a.Aside.LastFailure = time.Time{}

@@ -55,6 +55,9 @@ func (a *Account) Release(parked []Work, limit, bulkLimit int, now time.Time) []
 		}
 		i := l.indexes[0]
 		l.indexes = l.indexes[1:]
+		if a.ChoosesTrial(parked[i].Need, now) {
+			a.noteSparing(parked[i], parked)
+		}
 		released = append(released, Released{i, a.Take(parked[i], now)})
 		if parked[i].Bulk() {
 			if bulkLimit--; bulkLimit == 0 {

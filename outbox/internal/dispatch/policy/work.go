@@ -5,7 +5,8 @@
 //
 // [Account.Health] only describes an account. These conditions hold purchases back:
 //
-//   - [Account.Tripped] blocks all but one trial at a time, each after a backoff. The trial is the order least like those that failed.
+//   - [Account.Tripped] blocks all but one trial at a time, each after a backoff. The trial is the least urgent order, and among
+//     those the one least like the orders that failed.
 //   - [Account.SetsAside] does the same to one kind of order, which has failed while others sold.
 //   - [Account.TrialsOnly] adds faults and long throttles. It also limits retries while several orders are refused unclearly.
 //   - [Account.Degraded] blocks last calls.
@@ -20,6 +21,9 @@
 //     state.
 //   - An idle blind account starts with half of its doubt budget. If one wave could use all of it, no trial would fit into the first
 //     hour, and a short outage would send orders to a dearer account for that long.
+//   - A more urgent order takes a trial only if the carrier still quotes it, and it is either unlike all that failed or has been spared
+//     five times. Only its purchase can then tell a bad batch from an outage. After the first sale, priorities apply again, because
+//     a full recovery takes 80 sales.
 //   - An order's last chargeable call waits for evidence, even beyond the five-minute backoff. Three calls cannot test an account for
 //     hours, and a caller can end a wait but cannot undo a failure.
 //   - With the default budget of 10, five orders in doubt trip the breaker. The budget refills, so trials send about 20 more orders to
