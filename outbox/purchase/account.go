@@ -37,7 +37,7 @@ type Account struct {
 	// means no limit.
 	RequestsPerMinute, RatePerSecond float64
 
-	// DoubtBudget limits the orders that the account's unknown outcomes may send to manual review. Zero means 10.
+	// DoubtBudget is twice the number of orders in doubt at which the account gets only trial purchases. Zero means 10.
 	DoubtBudget int
 
 	// ShipAnyway lets a blind account with a search buy again although a call may have been charged. The zero value
