@@ -225,7 +225,7 @@ func TestNames(t *testing.T) {
 	c, declared := readContract(t), constants(t)
 	for of, name := range map[string]string{
 		"Code": "ProblemCode", "Format": "LabelFormat", "VoidState": "VoidState", "IntentState": "IntentState", "Priority": "Priority",
-		"ManifestState": "ManifestState",
+		"ManifestState": "ManifestState", "AccountHealth": "AccountHealth",
 	} {
 		require.NotEmpty(t, declared[of])
 		require.ElementsMatch(t, c.Components.Schemas[name].Enum, declared[of], of)

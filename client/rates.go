@@ -64,7 +64,7 @@ func (c *Client) RatesFor(ctx context.Context, r LabelRequest) (Quote, error) {
 	return ask[Quote](ctx, c, request{doing: "quoting an order", method: http.MethodPost, path: "/v1/rates", body: r.wire()})
 }
 
-// Carrier describes what an account offers. If Services is empty, any service code is passed to the carrier.
+// Carrier describes what an account offers, and whether it sells now. If Services is empty, any service code is passed to the carrier.
 type Carrier struct {
 	Name         string   `json:"name"`
 	Default      bool     `json:"default"`
@@ -80,7 +80,21 @@ type Carrier struct {
 
 	// ServiceNames maps each code in Services to its readable name.
 	ServiceNames map[string]string `json:"service_names,omitzero"`
+
+	// New orders wait if State is not "active", such as "paused", or if Health is [AccountDown].
+	State  string        `json:"state"`
+	Health AccountHealth `json:"health"`
 }
+
+// AccountHealth says whether an account's purchases succeed.
+type AccountHealth string
+
+// The health of an account. A recovering account takes orders, although some have failed recently.
+const (
+	AccountHealthy    AccountHealth = "healthy"
+	AccountDown       AccountHealth = "down"
+	AccountRecovering AccountHealth = "recovering"
+)
 
 // Capabilities says what an account can do besides selling single labels.
 type Capabilities struct {

@@ -57,6 +57,19 @@ func (s *Service) Accounts(ctx context.Context) ([]Account, error) {
 	return all, cmp.Or(listErr, err)
 }
 
+// Availabilities returns, by name, whether each account that a caller may use sells.
+func (s *Service) Availabilities(ctx context.Context, callerID string) (map[string]accountstate.Availability, error) {
+	stored, err := s.Outbox.Accounts.Availabilities(ctx)
+	all := map[string]accountstate.Availability{}
+	for _, name := range s.Carriers.For(callerID).Names() {
+		all[name] = accountstate.Availability{Carrier: s.Carriers.ID(name), State: accountstate.Active}
+		if i := slices.IndexFunc(stored, func(a accountstate.Availability) bool { return a.Carrier == all[name].Carrier }); i >= 0 {
+			all[name] = stored[i]
+		}
+	}
+	return all, err
+}
+
 // accounts also returns the function that finds the id for a current or former name.
 func (s *Service) accounts(ctx context.Context) (all []Account, idOf func(name string) string, err error) {
 	stored, err := s.Outbox.Accounts.List(ctx)

@@ -43,9 +43,6 @@ func (a account) Condition() string {
 	return string(a.State)
 }
 
-// Recovering reports whether the account takes a trial purchase now, or already sells again.
-func (a account) Recovering() bool { return a.Condition() == "carrier_recovering" }
-
 // Actions lists what an operator can do. Resuming clears a pause, a fault or an outage, but not the spend limit.
 func (a account) Actions() (actions []string) {
 	if a.State != accountstate.Active && a.State != accountstate.SpendLimit || a.Health.State != "" {
@@ -116,7 +113,7 @@ func (c *Console) showOverview(r *request) error {
 			a.Risk = risks[j]
 			risky = append(risky, *a)
 		}
-		if a.State != accountstate.Active || a.Down && (a.Pending > 0 || !a.Recovering()) {
+		if a.State != accountstate.Active || a.Down() {
 			stopped = append(stopped, *a)
 		} else if a.Oldest != nil && c.Now().Sub(*a.Oldest) > maxWait {
 			delayed = append(delayed, *a)

@@ -58,16 +58,16 @@ func TestOverviewShowsADownAccountAndItsRisk(t *testing.T) {
 	require.NotContains(t, v.sees("/", "Resumed sim", "Carrier recovering").text(), "Carrier down")
 }
 
-func TestOverviewReportsARecoveringAccountOnlyIfOrdersWait(t *testing.T) {
+func TestOverviewReportsAnAccountAsDownUntilItsTrialSells(t *testing.T) {
 	t.Parallel()
 	v := setup(t, Settings{}).signIn(caller.Operator)
 	v.exec(`
 		INSERT INTO carrier_accounts (carrier) VALUES ('sim');
 		INSERT INTO dispatch_accounts (carrier, down, memory) VALUES ('sim', true, '{"health": {"state": "recovering"}}')`)
-	require.NotContains(t, v.sees("/", "Carrier recovering").text(), "sim is ")
+	v.sees("/", "sim is not buying labels. Carrier down")
 
-	v.does("/doubt/settle", "item", v.doubtful("1", "")+":1", "verdict", "not_bought_try_again", "why", "Checked")
-	v.sees("/", "sim is trying to buy labels again. Carrier recovering, with 1 order waiting.")
+	v.exec(`UPDATE dispatch_accounts SET down = false`)
+	require.NotContains(t, v.sees("/", "Carrier recovering").text(), "sim is ")
 }
 
 func TestRecoveryPageExplainsStoppedPurchases(t *testing.T) {

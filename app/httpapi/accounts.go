@@ -28,6 +28,7 @@ type accountBody struct {
 	ReservedCents   int64              `json:"reserved_cents,omitzero"`
 	LimitTimeZone   string             `json:"limit_time_zone,omitzero"`
 	OtherSpend      []spendBody        `json:"spent_today_other_currencies,omitzero"`
+	Health          string             `json:"health"`
 }
 
 type spendBody struct {
@@ -38,7 +39,7 @@ type spendBody struct {
 func newAccountBody(a order.Account) accountBody {
 	spent, others := a.Spend.Split(a.Currency)
 	body := accountBody{
-		Carrier: a.Name, State: a.State, CarrierCode: a.CarrierCode, PausedBy: a.PausedBy, PauseReason: a.PauseReason,
+		Carrier: a.Name, State: a.State, Health: a.HealthState(), CarrierCode: a.CarrierCode, PausedBy: a.PausedBy, PauseReason: a.PauseReason,
 		Since: value(a.Since).UTC(), ThrottledUntil: value(a.ThrottledUntil).UTC(),
 		SpentTodayCents: spent, DailyLimitCents: a.DailyLimitCents, ReservedCents: a.ReservedCents,
 	}

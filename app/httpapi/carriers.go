@@ -1,10 +1,12 @@
 package httpapi
 
 import (
+	"fmt"
 	"net/http"
 
 	"waybill/carrier"
 	"waybill/carrier/connector"
+	"waybill/outbox/accountstate"
 )
 
 type carrierBody struct {
@@ -19,6 +21,9 @@ type carrierBody struct {
 	LabelSizes   []string          `json:"label_sizes"`
 	MaxWeightG   int64             `json:"max_weight_g"`
 	Capabilities capabilitiesBody  `json:"capabilities"`
+
+	State  accountstate.State `json:"state"`
+	Health string             `json:"health"`
 }
 
 type capabilitiesBody struct {
@@ -51,6 +56,10 @@ func (a *api) capabilities(name string) capabilitiesBody {
 
 // listCarriers is GET /v1/carriers. It calls no carrier.
 func (a *api) listCarriers(w http.ResponseWriter, r *request) error {
+	available, err := a.core.Orders.Availabilities(r.Context(), r.caller.ID)
+	if err != nil {
+		return fmt.Errorf("listing accounts: %w", err)
+	}
 	var carriers []carrierBody
 	for _, name := range a.carriers.For(r.caller.ID).Names() {
 		l := a.carriers.Limits(name)
@@ -62,7 +71,7 @@ func (a *api) listCarriers(w http.ResponseWriter, r *request) error {
 			Name: name, Default: name == a.carriers.DefaultCarrier, Currency: l.Currency,
 			Services: l.Services, ServiceNames: names, Options: l.Features, Packaging: l.Packaging,
 			LabelFormats: l.Formats, LabelSizes: l.LabelSizes, MaxWeightG: l.MaxWeight / carrier.Gram,
-			Capabilities: a.capabilities(name),
+			Capabilities: a.capabilities(name), State: available[name].State, Health: available[name].HealthState(),
 		})
 	}
 	return writeJSON(w, http.StatusOK, map[string][]carrierBody{"carriers": carriers})

@@ -80,6 +80,30 @@ func TestAccounts(t *testing.T) {
 	b.get(t, accountsPath+"/sim/unreadable-responses?limit=501").requireProblem(t, problem.InvalidRequest)
 }
 
+func TestOperatorsAndCallersSeeAnAccountsHealth(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	check := func(want string) {
+		t.Helper()
+		require.Equal(t, want, gjson.Get(b.get(t, accountsPath).body, "accounts.0.[state,health]").Raw)
+		offered := b.get(t, "/v1/carriers", as(b.other)).body
+		require.Equal(t, want, gjson.Get(offered, "carriers.0.[state,health]").Raw)
+		require.NotRegexp(t, `cents|in doubt|jane`, offered)
+	}
+	check(`["active","healthy"]`)
+	b.sql(t, `INSERT INTO carrier_accounts (carrier) VALUES ('sim'); INSERT INTO dispatch_accounts (carrier) VALUES ('sim')`)
+	check(`["active","healthy"]`)
+	for _, breaker := range []string{"down", "recovering"} { // The breaker is recovering while a trial is due or in flight.
+		b.sql(t, `UPDATE dispatch_accounts SET down = true, memory = $1`, `{"health": {"state": "`+breaker+`", "cause": "too many orders are in doubt"}}`)
+		check(`["active","down"]`)
+	}
+	require.Contains(t, b.ask(t, "PUT /v1/accounts/sim/pause", `{"on": true, "actor": "jane", "why": "outage"}`).body, `"health":"down"`)
+	check(`["paused","down"]`)
+	b.ask(t, "PUT /v1/accounts/sim/pause", `{"on": false, "actor": "jane", "why": "It is over"}`)
+	check(`["active","recovering"]`)
+	b.get(t, accountsPath, as(b.other)).requireProblem(t, problem.Forbidden)
+}
+
 func TestOperatorsSeeDiscardedLabelsOnly(t *testing.T) {
 	t.Parallel()
 	b := setup(t)

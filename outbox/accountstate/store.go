@@ -56,15 +56,7 @@ const SystemActor = "waybill"
 
 // Status describes an account.
 type Status struct {
-	// Carrier is the account's id: its name in the configuration, unless it has been renamed.
-	Carrier string
-	State   State
-
-	// Down is true while purchases are stopped because they keep failing, or the account is over its doubt budget.
-	Down bool
-
-	// Health is the state of the account's circuit breaker. It is zero while the account is healthy.
-	Health policy.Health
+	Availability
 
 	// CarrierCode is the carrier's error code for the current fault.
 	CarrierCode string
@@ -113,14 +105,11 @@ func (s Store) List(ctx context.Context) ([]Status, error) {
 	defer cancel()
 	rows, _ := s.DB.Query(ctx, `
 		SELECT
-			a.carrier, `+StateSQL+` AS state, a.fault_code AS carrier_code, coalesce(a.paused_by, '') AS paused_by, a.pause_reason,
+			`+availabilitySQL+`, a.fault_code AS carrier_code, coalesce(a.paused_by, '') AS paused_by, a.pause_reason,
 			coalesce(a.paused_at, a.fault_at) AS since, CASE WHEN a.throttled_until > now() THEN a.throttled_until END AS throttled_until,
 			`+largestSpendSQL+` AS spent_today_cents, a.daily_limit_cents, a.limit_time_zone,
-			least(`+unpricedSQL+` + `+doubtSQL+` + `+InFlightSQL+`, a.daily_limit_cents) AS reserved_cents,
-			coalesce(d.down, false) AS down,
-			coalesce(d.memory -> 'health', CASE WHEN d.down THEN '{"state": "down"}'::jsonb END, '{}') AS health
-		FROM carrier_accounts AS a
-		LEFT JOIN LATERAL (SELECT * `+DispatchRow("a.carrier")+`) AS d ON true
+			least(`+unpricedSQL+` + `+doubtSQL+` + `+InFlightSQL+`, a.daily_limit_cents) AS reserved_cents
+		`+accountRows+`
 		ORDER BY a.carrier`)
 	all, err := pgx.CollectRows(rows, pgx.RowToStructByName[Status])
 	return all, txn.ReadError("list of accounts", err)

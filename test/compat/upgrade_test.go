@@ -178,6 +178,7 @@ var checkedAt = regexp.MustCompile(`"checked_at":"[^"]*"`)
 // addedFields matches the fields that release e7ae5a9f and its successors added to intents, labels, forms, accounts and findings. Every other byte must be the same.
 var addedFields = []*regexp.Regexp{
 	regexp.MustCompile(`,"status":"(active|voiding|voided|discarded)"|,"service_name":"\w+"|,"copies":1\b`),
+	regexp.MustCompile(`(,"state":"\w+")?,"health":"\w+"`),
 	regexp.MustCompile(`,"tracking_url":"[^"]+"`),
 	regexp.MustCompile(`,"digest":"[0-9a-f]{16}"`),
 	regexp.MustCompile(`,"(do_not_ship|needs_confirmation)":\[[^]]+\]|,"(replaced_by|cancelled_by)":"[^"]+"`),

@@ -42,7 +42,8 @@ func listPaths(t *testing.T) []string {
 	}
 	require.Subset(t, paths, []string{"/v1/unused-labels", "/console/waves"})
 	readNothing := []string{
-		"/v1/openapi.json", "/v1/carriers", "/console/help", "/console/months/progress", "/console/doubt/history", "/console/payments/import", "/console/uploads",
+		"/v1/openapi.json", "/console/help", "/console/months/progress", "/console/doubt/history", "/console/payments/import", "/console/uploads",
+		"/v1/carriers",                           // It reads one row for each account.
 		"/v1/intents", "/console/months/preview", // These need the parameters above.
 	}
 	return slices.DeleteFunc(paths, func(path string) bool { return strings.Contains(path, "{") || slices.Contains(readNothing, path) })

@@ -135,7 +135,7 @@ func checkSelling(ctx context.Context, r *report, pool *pgxpool.Pool) {
 		const remedy = `Run "waybill accounts list", and search the workers' logs for "the account is not selling".`
 		if a.State != accountstate.Active {
 			r.warn("account "+a.Carrier, "it is not selling, because its state is "+string(a.State), remedy)
-		} else if a.Down {
+		} else if a.Down() {
 			r.warn("account "+a.Carrier, "it is not selling, because its purchases fail or time out", remedy)
 		}
 	}
