@@ -126,6 +126,14 @@ const (
 // The label must not be shipped, and no refund follows.
 const CodeNothingToRefund = "nothing_to_refund"
 
+// CodeVoidNotOffered is the Code of a void that was refused without asking the carrier, because the account offered no voids.
+// A connector may offer them later.
+const CodeVoidNotOffered = "not_offered"
+
+// CodeRefusalUnconfirmed is the Code of a [VoidUnknown] result for a refusal that may mean that the label is already void,
+// because the label could not be read.
+const CodeRefusalUnconfirmed = "refusal_unconfirmed"
+
 // VoidResult is the answer of [Carrier.Void]. Its Code is the carrier's own, or ours. Its Message includes
 // the carrier's redacted reason if the request has a Shipment.
 type VoidResult struct {

@@ -245,6 +245,16 @@ func TestAutomaticVoids(t *testing.T) {
 		})
 	}
 
+	t.Run("AreInDoubtIfSomePiecesMayBeVoid", func(t *testing.T) {
+		t.Parallel()
+		b, l := setupAutoVoid(t, both, inThreePieces)
+		b.carrier.voidAnswers = []carrier.VoidResult{unknown}
+		require.Error(t, b.sendVoid(t.Context(), l))
+		b.hold(l)
+		require.NoError(t, b.sendVoid(t.Context(), l))
+		require.Equal(t, void.InDoubt, b.current(l).VoidState)
+	})
+
 	for name, request := range map[string]func(*historyBundle, query.Label){
 		"AVoid": func(b *historyBundle, l query.Label) { b.change(l, revise.Change{Void: true}) },
 		"ABulkVoid": func(b *historyBundle, l query.Label) {

@@ -93,15 +93,14 @@ func TestVoidIsRefusedOnlyOnEvidence(t *testing.T) {
 	})
 
 	for _, status := range []int{http.StatusServiceUnavailable, http.StatusTooManyRequests} {
-		t.Run("RealRefusalIfReadsNeverWork/"+http.StatusText(status), func(t *testing.T) {
+		t.Run("InDoubtIfReadsNeverWork/"+http.StatusText(status), func(t *testing.T) {
 			t.Parallel()
 			v, label, set := voidAtEasyPost(t)
 			refuseVoids(set, status)
 			v.exec(`UPDATE labels SET void_failures = $1`, void.Retries.Attempts-1)
 			require.NoError(t, v.work(label.ID))
-			require.Equal(t, void.Refused, v.now(label.ID).VoidState)
+			require.Equal(t, void.InDoubt, v.now(label.ID).VoidState)
 			require.Equal(t, "refusal_unconfirmed", v.now(label.ID).VoidCode)
-			require.Equal(t, []string{"refused"}, v.events(label.IntentID))
 		})
 	}
 

@@ -45,6 +45,9 @@ var (
 	paymentCode = regexp.MustCompile(`\bCREDIT\.?CARD\b`)
 )
 
+// codeNoGround means that the account may not use Ground services.
+const codeNoGround = "GROUND.SHIPPING.NOTAUTHORIZED"
+
 // window is how long a 429 lasts if it does not say so itself: limits are counted over ten seconds
 // (documented). That of a whole day is met again after it.
 const window = 10 * time.Second
@@ -63,8 +66,8 @@ func judge(p carrier.Purchase, currency string, a carrierhttp.Answer) carrier.Re
 		Answered:   true,
 	}
 	if fault := found.fault(p.Shipment); fault != "" && result.Outcome == carrier.Rejected {
-		// The account may be unfit only for this order's service or goods.
-		result.Outcome, result.AccountFault, result.FaultMayBeOrder = carrier.NotBought, fault, fault == carrier.BadCredentials
+		result.Outcome, result.AccountFault, result.FaultOfService = carrier.NotBought, fault, found.first().Code == codeNoGround
+		result.FaultMayBeOrder = fault == carrier.BadCredentials && !result.FaultOfService // The account may be unfit only for these goods.
 	}
 	if a.Status == http.StatusTooManyRequests {
 		result.RetryAfter = cmp.Or(result.RetryAfter, window)

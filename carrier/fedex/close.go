@@ -36,10 +36,7 @@ func (a *Adapter) Manifest(ctx context.Context, r carrier.ManifestRequest) carri
 	})
 	switch {
 	case err != nil:
-		blocked := carrierhttp.Blocked(err)
-		return carrier.ManifestResult{
-			Outcome: carrier.ManifestNotCreated, Code: blocked.Code, Message: blocked.Message, AccountFault: blocked.AccountFault, RetryAfter: blocked.RetryAfter,
-		}
+		return *carrierhttp.ManifestBlocked(err)
 	case failed != nil:
 		return *failed
 	}

@@ -121,6 +121,8 @@ func TestRefusesWhatUSPSRefuses(t *testing.T) {
 		"GiftWithOneID":         {[]edit{toGermany, contents("gift"), identified("SKU1", "", "")}, ""},
 		"ReunionConsumer":       {[]edit{toReunion, consumer, identified("SKU1", "M7", "")}, ""},
 		"ReunionBusiness":       {[]edit{toReunion}, ""},
+		"ReunionWithoutIDs":     {[]edit{toReunion, consumer}, "/customs/items/0/product_ids"},
+		"ReunionWithoutBuyer":   {[]edit{toReunion, func(s *carrier.Shipment) { s.Customs.Buyer = "" }}, "/customs/buyer"},
 		"ReunionWithOneID":      {[]edit{toReunion, identified("SKU1", "", "")}, "/customs/items/0/product_ids/merchant"},
 		"ConsumerWithIDs":       {[]edit{toGermany, consumer, identified("SKU-1/A", "M 7", "12345670")}, ""},
 		"IDsOutsideTheEU":       {[]edit{toCanada, identified("SKU1", "", "")}, ""},

@@ -98,13 +98,13 @@ func (v *Voider) clear(ctx context.Context, p *pending, deadline time.Time) (obs
 
 // stop ends or postpones an automatic void that has met an obstacle. The void is withdrawn unless an earlier attempt may have
 // voided the label, because such a label must not be offered for shipping. The void of a scanned label is always withdrawn,
-// because its parcel has already left.
+// because its parcel has already left. A lookup shows a label of several pieces as live although some of them are void.
 func (v *Voider) stop(ctx context.Context, p *pending, obstacle Obstacle, seen sighting, counts bool) error {
 	result := carrier.VoidResult{State: carrier.VoidUnknown, Code: string(obstacle)}
 	switch {
 	case p.reached && obstacle == ShownVoid && seen != seenLive:
 		return v.store.record(ctx, p, Voided, reasonFound, carrier.VoidResult{State: carrier.Voided})
-	case !p.reached || seen == seenLive || obstacle == Scanned:
+	case !p.reached || seen == seenLive && !p.request.MultiPiece || obstacle == Scanned:
 		return v.store.withdraw(ctx, p, obstacle)
 	case obstacle.Lasting() && seen != lookupFailed:
 		result.Message = "the automatic void was not repeated, but an earlier attempt may have voided the label"

@@ -8,13 +8,14 @@ import (
 	"github.com/jackc/pgx/v5"
 	"github.com/riverqueue/river"
 
+	"waybill/carrier"
 	"waybill/outbox/jobs"
 	"waybill/storage/audit"
 )
 
 // requestable is SQL for the rule of [Request] about a label l. It also lets a request take over an automatic void, which
 // could otherwise still be withdrawn.
-var requestable = `(l.void_state IN ('none', 'in_doubt') OR l.void_state = 'refused' AND l.void_code = '` + codeNotOffered + `'
+var requestable = `(l.void_state IN ('none', 'in_doubt') OR l.void_state = 'refused' AND l.void_code = '` + carrier.CodeVoidNotOffered + `'
 	OR ` + Spared + ` OR ` + Automatic + `)`
 
 // RequestUnheld requests the void of those labels that are not held, by the rule of [Request].

@@ -7,6 +7,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"waybill/carrier"
 	"waybill/outbox/jobs"
 	"waybill/outbox/query"
 	"waybill/outbox/shippable"
@@ -22,18 +23,10 @@ const (
 	InDoubt   = "in_doubt" // The carrier gave no clear response to any attempt.
 )
 
-// codeNotOffered is the code of a void that was refused without asking the carrier, because the account offered no voids.
-// A connector may offer them later.
-const codeNotOffered = "not_offered"
-
-// codeUnconfirmed is the code of a refusal that may mean that the label is already void. Adapters report it as an unknown outcome
-// if they cannot read the label.
-const codeUnconfirmed = "refusal_unconfirmed"
-
 // Request moves l to Requested, unless its void is in progress or the carrier has decided it. A refusal is final unless
 // again is true, because callers repeat their request to poll for its result.
 func Request(l *query.Label, again bool) {
-	if l.VoidState == None || l.VoidState == InDoubt || l.VoidState == Refused && (again || l.VoidCode == codeNotOffered) {
+	if l.VoidState == None || l.VoidState == InDoubt || l.VoidState == Refused && (again || l.VoidCode == carrier.CodeVoidNotOffered) {
 		l.VoidState, l.VoidCode, l.VoidMessage = Requested, "", ""
 	}
 }

@@ -30,7 +30,7 @@ const (
 	reasonStopped  = "void_stopped"
 )
 
-// Retries are the attempts of a void. After the last, it is in doubt, unless the carrier has refused that attempt.
+// Retries are the attempts of a void. After the last, it is in doubt.
 var Retries = labeljob.Backoff(time.Hour).For(3 * day)
 
 // Voider works the jobs that void labels. Any number may run at once.
@@ -127,7 +127,7 @@ func (v *Voider) attempt(ctx context.Context, permit labeljob.Permit, p *pending
 		return v.store.record(ctx, p, Refused, reasonAnswered, p.withWindow(permit.Carrier, result))
 	default:
 		// A refusal counts even if the read that should confirm it was throttled, because the void could otherwise never end.
-		return v.fail(ctx, p, p.withWindow(permit.Carrier, result), result.Code == codeUnconfirmed || permit.Counts(ctx, failure))
+		return v.fail(ctx, p, p.withWindow(permit.Carrier, result), result.Code == carrier.CodeRefusalUnconfirmed || permit.Counts(ctx, failure))
 	}
 }
 
@@ -137,28 +137,23 @@ func (p *pending) weigh(result carrier.VoidResult, seen sighting) carrier.VoidRe
 	case result.Code == carrier.CodeNothingToRefund && p.scanned:
 		return carrier.VoidResult{State: carrier.VoidRefused, Code: string(Scanned), Message: "the carrier bills the label, because it has scanned the parcel"}
 	case result.State != carrier.VoidRefused, seen == seenLive:
-	case result.Code == codeNotOffered && p.failures > 0:
+	case result.Code == carrier.CodeVoidNotOffered && p.failures > 0:
 		result.State, result.Message = carrier.VoidUnknown, "the account no longer offers voids, but an earlier attempt may have voided the label"
-	case seen == lookupFailed && result.Code != codeNotOffered:
+	case seen == lookupFailed && result.Code != carrier.CodeVoidNotOffered:
 		message := "the label may already be void, and could not be looked up; " + result.Code + ": " + result.Message
-		return carrier.VoidResult{State: carrier.VoidUnknown, Code: codeUnconfirmed, Message: message}
+		return carrier.VoidResult{State: carrier.VoidUnknown, Code: carrier.CodeRefusalUnconfirmed, Message: message}
 	}
 	return result
 }
 
-// fail records an attempt with an unknown outcome, and ends the void if it was the last.
+// fail records an attempt with an unknown outcome, and puts the void in doubt if it was the last.
 func (v *Voider) fail(ctx context.Context, p *pending, result carrier.VoidResult, counts bool) error {
 	cause := fmt.Errorf("voiding label %s: the outcome is unknown (%q)", p.labelID, carrier.Sanitise(result.Code))
 	if !counts {
 		return errors.Join(v.store.recordFailure(ctx, p, p.failures, result), cause)
 	}
 	failures := p.failures + 1
-	switch {
-	case !Retries.Spent(failures):
-	case result.Code == codeUnconfirmed:
-		result.State = carrier.VoidRefused
-		return v.store.record(ctx, p, Refused, reasonAnswered, result)
-	default:
+	if Retries.Spent(failures) {
 		v.cfg.Logger.Warn("the carrier has not confirmed the void; it needs manual review", zap.Stringer("label_id", p.labelID),
 			zap.String("carrier", p.carrier), zap.Int("failures", failures))
 		return v.store.record(ctx, p, InDoubt, reasonGivenUp, result)

@@ -50,7 +50,8 @@ func TestFaultOfACourierAccountRejectsNoOrder(t *testing.T) {
 					r, name := purchaseError(tt.kind, status, code).buy(t, set, s, "No."), fmt.Sprint(status, " ", code, " ", billing)
 					require.Equal(t, outcome, r.Outcome, name)
 					require.Equal(t, fault, r.AccountFault, name)
-					require.Equal(t, fault == carrier.BadCredentials, r.FaultMayBeOrder, "%s: the account may be unfit for this order only", name)
+					require.Equal(t, code == "GROUND.SHIPPING.NOTAUTHORIZED", r.FaultOfService, name)
+					require.Equal(t, fault == carrier.BadCredentials && !r.FaultOfService, r.FaultMayBeOrder, "%s: the account may be unfit for this order only", name)
 				}
 			}
 		}

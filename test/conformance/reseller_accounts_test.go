@@ -36,12 +36,15 @@ func TestExhaustedAccountNeverRejectsAnOrder(t *testing.T) {
 		for _, message := range []string{
 			// The start of error 160426 in USPS's error inventory.
 			"Could not find available serial in range. All serials are currently in use for MID 901234567, STC 346, Channel 92, and Source 00.",
+			// Error 160255.
+			"An approved contract could not be found for PARCEL_SELECT. Please contact a sales representative.",
 			// Invented.
 			"The tracking number range is exhausted.", "No tracking numbers are available.", "You have reached your monthly shipment limit.",
 		} {
 			r := e.buy(t, set, plain(e.kind), message)
 			requireAccountFault(t, r, e.kind+": "+message)
 			require.False(t, r.FaultMayBeOrder, e.kind+": "+message)
+			require.True(t, r.FaultOfService, e.kind+": "+message)
 		}
 	}
 }

@@ -36,12 +36,13 @@ var (
 
 	// setupPattern matches a problem of the account's configuration or plan. The later lines have the terms of USPS's errors.
 	setupPattern = anyOf(`carrier_id|courier is not found|upgrade your (\w+ )?(plan|subscription)|(your|inactive|expired) subscription`,
-		`eps account|accounttype of|manifestmid|crid|provider is not configured|enrolled in usps ship|roles|payer role required|payment auth token`,
-		`approved contract|supported for pc postage providers|account(type|number): required`)
+		`eps account|accounttype of|manifestmid|crid|provider is not configured|roles|payer role required|payment auth token`,
+		`supported for pc postage providers|account(type|number): required`)
 
-	// exhaustedPattern matches an account that has run out of tracking numbers, or of its plan's allowance.
-	exhaustedPattern = anyOf(`available serial|all serials are|(no|out of) (more |available )?(tracking|serial) numbers`,
-		`(tracking|serial) numbers? (\w+ ){0,3}(exhausted|depleted|used up)`, `(monthly|plan|subscription) (\w+ )?(limit|quota|allowance)`)
+	// serviceFaultPattern matches an account that lacks tracking numbers, an allowance or a contract for the service.
+	serviceFaultPattern = anyOf(`available serial|all serials are|(no|out of) (more |available )?(tracking|serial) numbers`,
+		`(tracking|serial) numbers? (\w+ ){0,3}(exhausted|depleted|used up)`, `(monthly|plan|subscription) (\w+ )?(limit|quota|allowance)`,
+		`approved contract|enrolled in usps ship`)
 
 	// payerPattern matches a problem of the account that pays, which the order may name itself.
 	payerPattern = anyOf(`(invalid|missing) (\w+ )?account|credit ?card|payment method`,
@@ -120,8 +121,8 @@ func AttributeUnsold(r carrier.Result, message string, s carrier.Shipment) carri
 	case r.AccountFault != "", r.Outcome != carrier.Rejected && !r.AboutOrder:
 	case mentions(outagePattern, message, s):
 		r.Outcome, r.AboutOrder = carrier.NotBought, false
-	case mentions(exhaustedPattern, message, s):
-		r.Outcome, r.AboutOrder, r.AccountFault = carrier.NotBought, false, carrier.BadCredentials
+	case mentions(serviceFaultPattern, message, s):
+		r.Outcome, r.AboutOrder, r.AccountFault, r.FaultOfService = carrier.NotBought, false, carrier.BadCredentials, true
 	case MentionsFailure(message, s):
 		r.Outcome, r.AboutOrder, r.Outage = carrier.NotBought, true, true
 	case MentionsFunds(r.Message) && s.Billing == nil:

@@ -94,9 +94,7 @@ func (a Answer) Refusal(r carrier.Result) carrier.Result {
 		r.AccountFault = cmp.Or(r.AccountFault, a.Fault())
 		r.AboutOrder = r.AboutOrder && r.AccountFault == ""
 		// Status 400 comes from validating the request, where an account may be unfit for one service or route only.
-		// An exhausted account is never the order's fault, although it may still sell other services.
-		unfit := a.Status == http.StatusBadRequest && r.AccountFault == carrier.BadCredentials
-		r.FaultMayBeOrder = r.FaultMayBeOrder || unfit && !mentions(exhaustedPattern, a.UnredactedReason(), carrier.Shipment{})
+		r.FaultMayBeOrder = r.FaultMayBeOrder || a.Status == http.StatusBadRequest && r.AccountFault == carrier.BadCredentials && !r.FaultOfService
 	}
 	return r
 }

@@ -113,7 +113,7 @@ func VoidUnknown(code, message string) carrier.VoidResult {
 
 // VoidNotOffered refuses every void, for a carrier that is configured without.
 func VoidNotOffered() carrier.VoidResult {
-	return carrier.VoidResult{State: carrier.VoidRefused, Code: "not_offered", Message: "this carrier voids no labels"}
+	return carrier.VoidResult{State: carrier.VoidRefused, Code: carrier.CodeVoidNotOffered, Message: "this carrier voids no labels"}
 }
 
 // VoidOfNoLabel refuses what cannot be a label of the carrier, before it is put into an address. The

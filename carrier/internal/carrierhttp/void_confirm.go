@@ -7,10 +7,6 @@ import (
 	"waybill/carrier"
 )
 
-// CodeRefusalUnconfirmed is the code of a void that stays open although the carrier has refused it, because the label could not
-// be read. The outbox repeats such a void, and accepts the refusal after the last attempt.
-const CodeRefusalUnconfirmed = "refusal_unconfirmed"
-
 // LabelState is what a read shows about a label whose void was refused.
 type LabelState int
 
@@ -32,7 +28,7 @@ func (a Answer) ConfirmVoid(request carrier.VoidRequest, v VoidReport, read func
 	case errors.Is(err, statusError(http.StatusNotFound)):
 	case err != nil:
 		r := VoidFailed(err)
-		r.Code = CodeRefusalUnconfirmed
+		r.Code = carrier.CodeRefusalUnconfirmed
 		r.Message = carrier.Sanitise("the label may already be void, and could not be read (" + r.Message + "); " + refusal.Code + ": " + refusal.Message)
 		return r
 	case state == LabelVoid:

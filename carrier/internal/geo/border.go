@@ -14,6 +14,7 @@ var (
 	eu          = set("AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IT LT LU LV MC MT NL PL PT RO SE SI SK")
 
 	// besideEU holds places with their own country code, to which USPS applies its rules for the EU.
+	// The source is EasyPost's guide "USPS Ship: EU Regulatory Updates", which cites USPS Postal Bulletin 22715.
 	besideEU = set("AX BL GF GI GP MF MQ RE SM YT")
 
 	// outsideEUVAT matches country and postal code of the Canaries, Ceuta, Melilla, Åland and overseas France.

@@ -61,7 +61,7 @@ func checkDeclaration(l *carrier.Limits, s *carrier.Shipment) Problems {
 	}
 	p.text("/explanation", c.Explanation, longest)
 	p.emptyOrOneOf("/buyer", c.Buyer, "consumer", "business")
-	p.Unless(Forbidden, c.Buyer != "" || !commercialToEU(s) || !l.Offers(carrier.FeatureProductIDs), "/buyer", "is required for merchandise and samples sent to the EU")
+	p.Unless(Forbidden|Recent, c.Buyer != "" || !commercialToEU(l, s) || !l.Offers(carrier.FeatureProductIDs), "/buyer", "is required for merchandise and samples sent to the EU")
 	p.Unless(Malformed, carrier.IsCurrency(c.Currency), "/currency", "must be an ISO 4217 code such as USD")
 	p.Unless(Unsupported, l.Customs.Currency == "" || c.Currency == l.Customs.Currency, "/currency", "must be "+l.Customs.Currency+" for this carrier")
 	p.emptyOrOneOf("/duties_paid_by", c.DutiesPaidBy, carrier.Recipient, carrier.Sender)
@@ -85,9 +85,10 @@ func checkDeclaration(l *carrier.Limits, s *carrier.Shipment) Problems {
 	return p
 }
 
-func commercialToEU(s *carrier.Shipment) bool {
+func commercialToEU(l *carrier.Limits, s *carrier.Shipment) bool {
 	commercial := s.Customs.Contents == "merchandise" || s.Customs.Contents == "sample"
-	return commercial && geo.InEU(s.ShipTo.Country) && !geo.InEU(s.ShipFrom.Country)
+	toEU := geo.InEU(s.ShipTo.Country) || l.Network == carrier.Postal && geo.InPostalEU(s.ShipTo.Country)
+	return commercial && toEU && !geo.InEU(s.ShipFrom.Country)
 }
 
 func checkItem(l *carrier.Limits, s *carrier.Shipment, item carrier.CustomsItem) Problems {
@@ -113,7 +114,7 @@ func checkItem(l *carrier.Limits, s *carrier.Shipment, item carrier.CustomsItem)
 	p.text("/product_ids/merchant", ids.Merchant, 64)
 	p.text("/product_ids/manufacturer", ids.Manufacturer, 64)
 	p.Unless(Malformed, gtinPattern.MatchString(ids.GTIN), "/product_ids/gtin", "must have 8, 12, 13 or 14 digits")
-	if l.Offers(carrier.FeatureProductIDs) && !l.Customs.ProductIDsOptional && commercialToEU(s) && s.Customs.Buyer == "consumer" {
+	if l.Offers(carrier.FeatureProductIDs) && !l.Customs.ProductIDsOptional && commercialToEU(l, s) && s.Customs.Buyer == "consumer" {
 		p.Unless(Forbidden|Recent, ids.Merchant != "" && ids.Manufacturer != "", "/product_ids", "must have merchant and manufacturer for goods sold to consumers in the EU")
 	}
 	return p

@@ -244,7 +244,7 @@ var customsRules = []rule{
 	{"", "customsForm.importersContact", "It is too long.", func(f facts) bool { return wire.TooLong(f.customs.Get("importersContact").Str, 30) }},
 }
 
-// productIDCountries are the EU's members, and the other places for which USPS is reported to require product ids.
+// productIDCountries are the EU's members, and the other places for which USPS requires product ids.
 const productIDCountries = "AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IT LT LU LV MC MT NL PL PT RO SE SI SK AX BL GF GI GP MF MQ RE SM YT"
 
 // needsProductIDs is true for goods that are sold in the EU, unless the buyer is declared to be a business.
