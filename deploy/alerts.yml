@@ -219,12 +219,12 @@ groups:
           runbook_url: docs/operators/runbook.md#accountoutoffunds
           summary: "Account {{ $labels.carrier }} is out of funds. Its orders wait until you top it up."
       - alert: AccountBadCredentials
-        expr: max by (carrier) (waybill_account_state{state="bad_credentials"}) > 0
+        expr: max by (carrier) (waybill_account_state{state="bad_credentials"}) > 0 or max by (carrier) (waybill_service_refused) > 0
         for: 1m
         labels: {severity: page}
         annotations:
           runbook_url: docs/operators/runbook.md#accountbadcredentials
-          summary: "Account {{ $labels.carrier }} cannot buy, usually because its secret is refused. For the cause, run: waybill carriers check"
+          summary: "Account {{ $labels.carrier }} is refused, wholly or for one service. For the cause, run waybill accounts list and waybill carriers check."
       - alert: ConnectorUnhealthy
         expr: min by (carrier) (waybill_connector_healthy) == 0
         for: 10m

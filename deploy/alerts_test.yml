@@ -179,9 +179,11 @@ tests:
     interval: 1m
     input_series:
       - {series: 'waybill_account_state{carrier="ups",state="bad_credentials"}', values: 0x10 1x90}
+      - {series: 'waybill_account_state{carrier="usps",state="bad_credentials"}', values: 0x100}
+      - {series: 'waybill_service_refused{carrier="usps"}', values: 0x10 1x90}
     promql_expr_test:
       - {eval_time: 10m, expr: 'ALERTS{alertname="AccountBadCredentials"}', exp_samples: []}
-      - {eval_time: 90m, expr: 'count(ALERTS{alertname="AccountBadCredentials", alertstate="firing"})', exp_samples: [{value: 1}]}
+      - {eval_time: 90m, expr: 'count(ALERTS{alertname="AccountBadCredentials", alertstate="firing"})', exp_samples: [{value: 2}]}
   - name: ConnectorUnhealthy
     interval: 1m
     input_series:

@@ -21,8 +21,8 @@ type Metrics struct {
 	maintenance *maintenance.Metrics
 	batchSize   *prometheus.HistogramVec
 
-	documentFallbacks        prometheus.Counter
-	lostCommits, breakerOpen *monitor.Gauge
+	documentFallbacks                        prometheus.Counter
+	lostCommits, breakerOpen, serviceRefused *monitor.Gauge
 }
 
 // NewMetrics registers the outbox's metrics.
@@ -39,6 +39,7 @@ func NewMetrics(reg prometheus.Registerer) *Metrics {
 		lostCommits: monitor.NewGauge(reg, "waybill_lost_commits", "1 while purchases wait because the database may have lost commits."),
 		breakerOpen: monitor.NewGauge(reg, "waybill_breaker_open",
 			"1 while the carrier is down: its purchases keep failing or it is over its doubt budget.", "carrier"),
+		serviceRefused: monitor.NewGauge(reg, "waybill_service_refused", "1 while the carrier refuses the account for one of its services.", "carrier"),
 	}
 }
 

@@ -200,7 +200,8 @@ func New(ctx context.Context, db *pgxpool.Pool, cfg Config) (*Outbox, error) {
 	faults := accountstate.Recorder{Store: o.Accounts, PauseAfter: cfg.PauseAfterUnreadable}
 	o.dispatcher = dispatch.New(ctx, dispatch.Config{
 		Txn: o.txn, River: inserter, Batch: o.serialBatch("account"), Faults: faults, Logger: cfg.Logger, Now: cfg.Now,
-		Refresh: cfg.AccountRefresh, Suspended: o.lineage.Lost, Manual: cfg.ManualDispatch, MinBulkRate: cfg.MinBulkRate, Down: cfg.Metrics.breakerOpen,
+		Refresh: cfg.AccountRefresh, Suspended: o.lineage.Lost, Manual: cfg.ManualDispatch, MinBulkRate: cfg.MinBulkRate,
+		Down: cfg.Metrics.breakerOpen, ServiceRefused: cfg.Metrics.serviceRefused,
 	})
 	storing := o.batch("document")
 	storing.MaxWeight = intent.MaxDocumentBytes

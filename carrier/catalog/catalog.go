@@ -66,7 +66,7 @@ type Settings struct {
 	// SpendTimeZone is the IANA zone whose midnight resets the daily spend limit. The default is "UTC".
 	SpendTimeZone string
 
-	// DoubtBudget limits the orders that unknown outcomes may send to manual review; 0 means the default.
+	// DoubtBudget is twice the number of orders in doubt that stop a blind account; 0 means the default.
 	DoubtBudget int
 
 	// ShipAnyway is the zero value unless the account accepts the risk of a second charge.

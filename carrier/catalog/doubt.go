@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// minDoubtBudget is the number of purchases that an idle account starts with, all of which can be lost.
+	// minDoubtBudget lets an idle blind account start with five purchases, all of which can be lost.
 	minDoubtBudget = 10
 
 	defaultShipAnywayAfter = time.Minute

@@ -27,6 +27,8 @@ func (r Recorder) Record(
 	ctx context.Context, name string, intentID uuid.UUID, res carrier.Result, age time.Duration, troubled func() bool,
 ) (bool, error) {
 	switch {
+	case res.FaultOfService: // The dispatcher holds only that service.
+		return false, nil
 	case res.Unreadable != nil:
 		return true, r.recordUnreadable(ctx, name, intentID, res)
 	case res.AccountFault != "" || res.RetryAfter > 0 && !res.AboutOrder && res.Outcome != carrier.Unknown:

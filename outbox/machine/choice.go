@@ -105,7 +105,7 @@ func (c Conclusion) markChoice(before Progress, res carrier.Result) Conclusion {
 	case c.Follow == Retry && (before.Spent()+1)%callsPerChoice == 0:
 		c.Strike, c.Follow = true, Later
 	case c.Deferred: // A delay that is not the account's would meet this order again.
-		c.Strike = res.FaultMayBeOrder || res.AboutOrder && (res.RetryAfter > shortDelay || res.RetryAfter == 0 && !before.Struck)
+		c.Strike = res.FaultMayBeOrder || res.FaultOfService || res.AboutOrder && (res.RetryAfter > shortDelay || res.RetryAfter == 0 && !before.Struck)
 	}
 	return c
 }

@@ -42,6 +42,7 @@ var simulatorFaults = map[failure]simulator.Faults{
 	unexplained:     {Rules: []simulator.Rule{{Fault: simulator.UnexplainedOutage}}},
 	internalError:   {Rules: []simulator.Rule{{Fault: simulator.UnexplainedOutage}}},
 	shipperRefused:  {Rules: []simulator.Rule{{Fault: simulator.UpstreamOutage}}},
+	noSerials:       {Rules: []simulator.Rule{{Fault: simulator.AccountRefused}}},
 	purchasesSlowly: {Rules: []simulator.Rule{{Fault: simulator.ErrorBeforeCharge}}},
 }
 

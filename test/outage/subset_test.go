@@ -21,6 +21,9 @@ const (
 
 	// shipperRefused is UPS's error 120121, which either the account or the order may cause.
 	shipperRefused failure = "shipper-refused"
+
+	// noSerials is USPS's error 160426, which is the account's fault but applies to one service.
+	noSerials failure = "no-serials"
 )
 
 var (
@@ -85,6 +88,9 @@ func (s *subset) serve(sim *simulator.Server, w http.ResponseWriter, r *http.Req
 	}
 	if f == shipperRefused && response.Code != http.StatusOK {
 		body = `{"response": {"errors": [{"code": "120121", "message": "The Shipper's shipper number cannot be used for the shipment."}]}}`
+	}
+	if f == noSerials && response.Code != http.StatusOK {
+		body = `{"error": {"code": "400", "errors": [{"code": "160426", "detail": "Could not find available serial in range."}]}}`
 	}
 	maps.Copy(w.Header(), response.Header())
 	w.Header().Del("Content-Length")

@@ -39,6 +39,7 @@ type world struct {
 	t        *testing.T
 	gateway  *gateway
 	spare    *simulator.Server
+	metrics  *prometheus.Registry
 	box      *outbox.Outbox
 	buyer    *purchase.Worker
 	searcher *search.Searcher
@@ -54,7 +55,7 @@ type world struct {
 
 func newWorld(t *testing.T, a account) *world {
 	t.Helper()
-	w := &world{t: t, clock: newClock(t), reviews: map[string]bool{}}
+	w := &world{t: t, clock: newClock(t), metrics: prometheus.NewRegistry(), reviews: map[string]bool{}}
 	sim, _ := testsim.Start(t, simulator.Config{Now: w.now, Faults: simulator.Faults{Mode: a.mode}})
 	w.gateway = newGateway(t, sim, a, w.now)
 	var spareURL string
@@ -67,7 +68,7 @@ func newWorld(t *testing.T, a account) *world {
 	ctx := context.WithoutCancel(t.Context())
 	var err error
 	w.box, err = outbox.New(ctx, w.db, outbox.Config{
-		Leases: leases, ManualDispatch: true, Now: w.now, Logger: zap.NewNop(), Metrics: outbox.NewMetrics(prometheus.NewRegistry()),
+		Leases: leases, ManualDispatch: true, Now: w.now, Logger: zap.NewNop(), Metrics: outbox.NewMetrics(w.metrics),
 	})
 	require.NoError(t, err)
 	t.Cleanup(func() {

@@ -91,8 +91,8 @@ type Config struct {
 	Logger *zap.Logger
 	Now    func() time.Time
 
-	// Down is set for each served account in each round.
-	Down *monitor.Gauge
+	// Down and ServiceRefused are set for each served account in each round.
+	Down, ServiceRefused *monitor.Gauge
 
 	// Refresh is how long an account's state is cached for work that needs no budget.
 	Refresh time.Duration

@@ -50,7 +50,7 @@ func (p *Permit) Done(ctx context.Context, r Report) {
 	if v == policy.Sold {
 		p.noteSale(r)
 	}
-	if !p.stored && !r.Unclear && (v == policy.Sold || v == policy.Refused || v == policy.NoVerdict) {
+	if !p.stored && !r.Unclear && !r.Result.FaultOfService && (v == policy.Sold || v == policy.Refused || v == policy.NoVerdict) {
 		return
 	}
 	order := policy.OrderID(crc32.ChecksumIEEE(r.IntentID[:]))
@@ -58,6 +58,8 @@ func (p *Permit) Done(ctx context.Context, r Report) {
 		switch {
 		case r.Result.Outcome == carrier.Unknown && a.now.Sub(a.SaleBegan) > sampleLife:
 			a.Sample = r.IntentID
+		case r.Result.FaultOfService:
+			a.ObserveRefusedService(r.Traits, cmp.Or(carrier.Sanitise(r.Result.Code), "unknown"), a.now)
 		case r.WorksForOthers:
 			a.Unclear = nil
 		case r.Unclear:

@@ -90,6 +90,7 @@ func (d *Dispatcher) Round(ctx context.Context) (time.Duration, error) {
 		v.latest.Store(s)
 		v.status.report(s, d.cfg.Now())
 		d.cfg.Down.SetBool(s.InOutage(s.now), a.Name)
+		d.cfg.ServiceRefused.SetBool(s.RefusedServices(s.now) != "", a.Name)
 		if s.faultEnded {
 			err = errors.Join(err, d.cfg.Faults.ClearEnded(ctx, a.Name))
 		}

@@ -74,6 +74,8 @@ func (a *Account) Health(now time.Time) Health {
 		return Health{Down, cause, a.nextTrial(now).UTC()}
 	case cause != "":
 		return Health{State: Recovering, Cause: cause}
+	case a.RefusedServices(now) != "":
+		return Health{State: Recovering, Cause: "the carrier refuses the account for " + a.RefusedServices(now)}
 	case len(a.Aside.Kinds) > 0 && !a.Aside.LastFailure.IsZero():
 		return Health{State: Recovering, Cause: "it sells, except for " + a.Aside.describe()}
 	case a.Draining, a.Degraded(now):

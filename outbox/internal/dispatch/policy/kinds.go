@@ -41,6 +41,9 @@ type kind struct {
 	Pattern Traits    `json:"pattern"`
 	Found   time.Time `json:"found"`
 	Tried   time.Time `json:"tried,omitzero"`
+
+	// Refusal is the carrier's error code if it refuses the account for this kind. Found is then the latest refusal.
+	Refusal string `json:"refusal,omitzero"`
 }
 
 func (f *failingKinds) describe() string {

@@ -8,13 +8,20 @@ type Traits [traitCount]string
 // The positions in [Traits]. They are stored.
 const (
 	ServiceTrait = iota
-	ExportTrait
+	DirectionTrait
 	CountryTrait
 	RegionTrait
 	PostalTrait
 	CallerTrait
 
 	traitCount
+)
+
+// The values of [DirectionTrait]. They are stored.
+const (
+	Domestic = "false"
+	Export   = "true"
+	Return   = "return"
 )
 
 // shared returns the traits that both have.
@@ -31,10 +38,7 @@ func (t Traits) matches(pattern Traits) bool { return t.shared(pattern) == patte
 
 // describe words a pattern for operators.
 func (t Traits) describe() string {
-	text := "orders"
-	if t[ExportTrait] == "true" {
-		text = "exports"
-	}
+	text := cmp.Or(map[string]string{Export: "exports", Return: "returns"}[t[DirectionTrait]], "orders")
 	if t[ServiceTrait] != "" {
 		text += " with service " + t[ServiceTrait]
 	}

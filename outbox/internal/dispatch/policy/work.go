@@ -7,7 +7,8 @@
 //
 //   - [Account.Tripped] blocks all but one trial at a time, each after a backoff. The trial is the least urgent order, and among
 //     those the one least like the orders that failed.
-//   - [Account.SetsAside] does the same to one kind of order, which has failed while others sold.
+//   - [Account.SetsAside] does the same to one kind of order, which has failed while others sold, or for which the carrier
+//     refuses the account.
 //   - [Account.TrialsOnly] adds faults and long throttles. It also limits retries while several orders are refused unclearly.
 //   - [Account.Degraded] blocks last calls.
 //   - Doubt above zero narrows the window to the rest of the doubt budget.

@@ -30,7 +30,7 @@ func (s shipment) formRules() []rule {
 		return nil
 	}
 	invoice, intoEU := s.hasForm("01"), wire.OneOf(s.to, euMembers) && !wire.OneOf(s.from, euMembers)
-	// UPS's guidance on product identifiers is as niolson/polybag quotes it in docs/issues/eu-product-identifiers/PRD.md.
+	// UPS's guidance on product identifiers is "UPS Ship API EU PID Requirements", as niolson/polybag quotes it.
 	soldToEUConsumer := intoEU && forms.Get("ReasonForExport").Str == "SALE" && s.text("ConsigneeType") == "02"
 	unidentified := func(product gjson.Result) bool {
 		exempt := product.Get("ProductIdentifierExemptIndicator")
