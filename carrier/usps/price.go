@@ -30,7 +30,7 @@ type warning struct {
 	Code string `json:"warningCode"`
 }
 
-// noContractPrice reports the warning "Contract rate not found for request. Published rate returned."
+// noContractPrice reports the warning that USPS has found no contract rate, and has returned the published one.
 func (w warnings) noContractPrice() bool { return slices.Contains(w.Warnings.Value, warning{"001"}) }
 
 // The extra services of a label with prepaid duties.

@@ -25,8 +25,14 @@ type readFailure struct {
 }
 
 var readFailures = []readFailure{
-	{status: 503}, {status: 408}, {status: 400}, {}, {status: 200, body: "{"}, {status: 200, body: "{}"},
-	{status: 429, fault: carrier.Throttled}, {status: 403, fault: carrier.BadCredentials},
+	{status: 503},
+	{status: 408},
+	{status: 400},
+	{},
+	{status: 200, body: "{"},
+	{status: 200, body: "{}"},
+	{status: 429, fault: carrier.Throttled},
+	{status: 403, fault: carrier.BadCredentials},
 }
 
 // voidWhileReadsFail voids the label while every read fails. If refuse is true, the void is refused without a cause.
