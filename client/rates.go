@@ -94,6 +94,9 @@ const (
 	AccountHealthy    AccountHealth = "healthy"
 	AccountDown       AccountHealth = "down"
 	AccountRecovering AccountHealth = "recovering"
+
+	// AccountServiceRefused means that orders for some services wait until an operator repairs the account.
+	AccountServiceRefused AccountHealth = "service_refused"
 )
 
 // Capabilities says what an account can do besides selling single labels.

@@ -22,7 +22,7 @@ import (
 
 func (c *Console) templateFuncs() template.FuncMap {
 	return template.FuncMap{
-		"money": money, "number": number, "count": count, "words": words, "host": host, "findingOrder": findingOrder,
+		"money": money, "number": number, "count": count, "words": words, "capitalize": capitalize, "host": host, "findingOrder": findingOrder,
 		"withheld": withheld, "omission": report.Omission, "invoiceLink": invoiceLink, "invoiceStatus": invoiceStatus, "monthName": monthName,
 		"withParam": withParam, "options": options, "findingTitle": report.Title, "advice": report.Advice,
 		"groupAdvice": report.GroupAdvice, "findingItem": findingItem, "printedLineNo": reconcile.PrintedLineNo, "rejection": rejection,

@@ -137,7 +137,8 @@ func (c *Console) showEndOfDay(r *request) error {
 	unprinted, unprintedErr := c.Waves.Unprinted(ctx, c.accountIDs())
 	notReplaced, notReplacedErr := c.Records.Tally(ctx, records.ReplacementFailed, time.Time{})
 	dock, dockErr := c.dockLists(r)
-	if err := cmp.Or(dockErr, notReplacedErr, groupsErr, backlogErr, voidsErr, noLabelErr, onHoldErr, unprintedErr, err); err != nil {
+	noDocument, noDocumentErr := c.Records.OverdueDocuments(ctx)
+	if err := cmp.Or(noDocumentErr, dockErr, notReplacedErr, groupsErr, backlogErr, voidsErr, noLabelErr, onHoldErr, unprintedErr, err); err != nil {
 		return err
 	}
 	var accounts []handover
@@ -158,7 +159,7 @@ func (c *Console) showEndOfDay(r *request) error {
 	}
 	return c.render(r, "manifests", "End of day", data{
 		"Accounts": accounts, "Capped": capped, "Page": page,
-		"NoLabel": noLabel, "OnHold": onHold, "Dock": dock, "NotReplaced": notReplaced.Total,
+		"NoLabel": noLabel, "OnHold": onHold, "Dock": dock, "NotReplaced": notReplaced.Total, "NoDocument": noDocument,
 	})
 }
 

@@ -37,10 +37,13 @@ const riskPeriod = 90 * 24 * time.Hour
 
 // Condition is the account's state or, if that is active, the state of its circuit breaker unless that is healthy.
 func (a account) Condition() string {
-	if a.State == accountstate.Active && a.Health.State != "" {
-		return "carrier_" + string(a.Health.State)
+	switch {
+	case a.State != accountstate.Active, a.Health.State == "":
+		return string(a.State)
+	case a.ServiceRefused():
+		return a.HealthState()
 	}
-	return string(a.State)
+	return "carrier_" + a.HealthState()
 }
 
 // Actions lists what an operator can do. Resuming clears a pause, a fault or an outage, but not the spend limit.
@@ -113,7 +116,7 @@ func (c *Console) showOverview(r *request) error {
 			a.Risk = risks[j]
 			risky = append(risky, *a)
 		}
-		if a.State != accountstate.Active || a.Down() {
+		if a.State != accountstate.Active || a.Down() || a.ServiceRefused() {
 			stopped = append(stopped, *a)
 		} else if a.Oldest != nil && c.Now().Sub(*a.Oldest) > maxWait {
 			delayed = append(delayed, *a)
@@ -122,15 +125,16 @@ func (c *Console) showOverview(r *request) error {
 	parcels, parcelsErr := c.parcelProblems(r)
 	checklist, err := c.checklist(r, accounts, running)
 	overdue, overdueErr := c.overdueInvoices(r)
-	if err := cmp.Or(parcelsErr, overdueErr, err); err != nil {
+	noDocument, noDocumentErr := c.Records.OverdueDocuments(ctx)
+	if err := cmp.Or(parcelsErr, overdueErr, noDocumentErr, err); err != nil {
 		return err
 	}
 	// Until the first order, the checklist asks for a worker instead.
 	noWorker := !running.Has(fleet.Worker) && (len(checklist) == 0 || len(backlogs) > 0)
 	return c.render(r, "overview", "Overview", data{
-		"Checklist": checklist, "Risky": risky, "Parcels": parcels, "Overdue": overdue, "NoWorker": noWorker,
+		"Checklist": checklist, "Risky": risky, "Parcels": parcels, "Overdue": overdue, "NoWorker": noWorker, "NoDocument": noDocument,
 		"Accounts": accounts, "Capped": capped, "Stopped": stopped, "Delayed": delayed, "Attention": attention, "Exposures": exposures,
-		"Calm":    attention == records.Attention{} && len(parcels)+len(stopped)+len(delayed)+len(exposures)+len(overdue)+len(removed)+len(disagreements) == 0,
+		"Calm":    attention == records.Attention{} && noDocument.Count == 0 && len(parcels)+len(stopped)+len(delayed)+len(exposures)+len(overdue)+len(removed)+len(disagreements) == 0,
 		"Removed": removed, "Running": running, "Disagreements": disagreements, "Charts": period.charts(edges, totals), "Disputes": disputes,
 	})
 }

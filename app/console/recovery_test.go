@@ -70,6 +70,17 @@ func TestOverviewReportsAnAccountAsDownUntilItsTrialSells(t *testing.T) {
 	require.NotContains(t, v.sees("/", "Carrier recovering").text(), "sim is ")
 }
 
+func TestOverviewReportsARefusedService(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Operator)
+	v.exec(`
+		INSERT INTO carrier_accounts (carrier) VALUES ('sim');
+		INSERT INTO dispatch_accounts (carrier, memory)
+		VALUES ('sim', '{"health": {"state": "service_refused", "cause": "the carrier refuses the account for MEDIA_MAIL"}}')`)
+	page := v.sees("/", "sim cannot buy some labels until an operator repairs it. The carrier refuses the account for MEDIA_MAIL", "Service refused")
+	require.NotContains(t, page.text(), "Nothing needs attention")
+}
+
 func TestRecoveryPageExplainsStoppedPurchases(t *testing.T) {
 	t.Parallel()
 	v := setup(t, Settings{}).signIn(caller.FinanceRead)

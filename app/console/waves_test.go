@@ -82,6 +82,20 @@ func TestSupervisorsNeverShareALabel(t *testing.T) {
 	require.ElementsMatch(t, []int{200, 409, 409, 409}, together("/waves/3", "first", "1", "last", "20"))
 }
 
+func TestLabelsThatWaitForTheirDocumentsAreReported(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Operator)
+	v.stock(1, 3)
+	v.exec(`UPDATE labels SET document_state = 'due', bought_at = now() WHERE order_id < 3`)
+	for _, path := range []string{"/", "/manifests"} {
+		require.NotContains(t, v.sees(path).text(), "cannot be printed", "a download normally takes seconds")
+	}
+	v.exec(`UPDATE labels SET bought_at = now() - interval '3 minutes'`)
+	for _, path := range []string{"/", "/manifests"} {
+		require.NotContains(t, v.sees(path, "2 labels cannot be printed yet").text(), "Nothing needs attention")
+	}
+}
+
 func TestLateLabelsAreNotSkipped(t *testing.T) {
 	t.Parallel()
 	v := setup(t, Settings{}).signIn(caller.Operator)

@@ -87,6 +87,8 @@ func (r *run) explainDifference(l *carrier.Label, cents int64) (Status, string) 
 		return status, cause + ", so " + consequence
 	case status == Note:
 		return Note, "a sandbox's prices need not agree"
+	case cents < 0:
+		return Failed, consequence + ". If this is a USPS account with contract prices, set price_type: contract"
 	}
 	return Failed, consequence
 }

@@ -136,7 +136,8 @@ func TestAFeeExplainsADifference(t *testing.T) {
 		{Config{Shipment: insured}, 100, "^note .*InsuranceFee, which the quote leaves out$"},
 		{Config{}, 400, "^FAILED the difference is Nonstandard Length"},
 		{Config{}, 500, "^FAILED the difference is InsuranceFee and Nonstandard Length"},
-		{Config{}, 55, "^FAILED max_cost_cents"},
+		{Config{}, 55, "^FAILED max_cost_cents.* price$"},
+		{Config{}, -240, "^FAILED max_cost_cents.*price_type: contract$"},
 	} {
 		status, cause := (&run{Config: tt.cfg}).explainDifference(label, tt.cents)
 		require.Regexp(t, tt.want, string(status)+" "+cause)

@@ -49,7 +49,7 @@ func (c *Catalog) Normalize(name string, s carrier.Shipment, orderID string, now
 		today := timezone.In(now, clean.TimeZone)
 		first, last := today.Format(time.DateOnly), today.AddDate(0, 0, calendar.MaxDaysAhead).Format(time.DateOnly)
 		_, err := time.Parse(time.DateOnly, s.ShipDate)
-		problems.Unless(limits.Malformed, err == nil && first <= s.ShipDate && s.ShipDate <= last, "/ship_date", "must be a date from "+first+" to "+last)
+		problems.Unless(limits.Malformed, err == nil && first <= s.ShipDate && s.ShipDate <= last, "/ship_date", "must be a date from "+first+" to "+last+", without a time")
 	}
 	return clean, changed, problems
 }

@@ -32,6 +32,27 @@ func (s Store) Attention(ctx context.Context) (a Attention, err error) {
 	return a, err
 }
 
+// Overdue counts labels. If Capped is true, there may be more.
+type Overdue struct {
+	Count  int
+	Capped bool
+}
+
+// OverdueDocuments counts the live labels whose documents are still being fetched two minutes after their purchase.
+// Such a label joins no wave, although it can go on a manifest.
+func (s Store) OverdueDocuments(ctx context.Context) (o Overdue, err error) {
+	const limit = 1000
+	err = s.indexed().QueryRow(ctx, `
+		SELECT count(*) FROM (
+			SELECT FROM labels
+			WHERE document_state <> 'stored' AND bought_at BETWEEN now() - make_interval(days => $1) AND now() - interval '2 minutes'
+				AND starts_with(document_state, 'due') AND void_state <> 'voided' AND discarded IS NULL
+			ORDER BY bought_at DESC LIMIT $2
+		) AS l`, RecentDays, limit).Scan(&o.Count)
+	o.Capped = o.Count == limit
+	return o, err
+}
+
 // Processes returns the running APIs and workers.
 func (s Store) Processes(ctx context.Context) (fleet.Snapshot, error) { return fleet.Read(ctx, s.DB) }
 

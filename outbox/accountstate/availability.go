@@ -28,11 +28,14 @@ const availabilitySQL = `a.carrier, ` + StateSQL + ` AS state,
 // accountRows joins each row a of carrier_accounts with its row d of dispatch_accounts.
 var accountRows = `FROM carrier_accounts AS a LEFT JOIN LATERAL (SELECT * ` + DispatchRow("a.carrier") + `) AS d ON true`
 
-// HealthState returns "healthy", "down" or "recovering".
+// HealthState returns "healthy", "down", "recovering" or "service_refused".
 func (a Availability) HealthState() string { return string(cmp.Or(a.Health.State, policy.Healthy)) }
 
 // Down reports whether purchases are stopped because they keep failing, or the account is over its doubt budget.
 func (a Availability) Down() bool { return a.Health.State == policy.Down }
+
+// ServiceRefused reports whether the carrier refuses the account for some services, which the health's cause names.
+func (a Availability) ServiceRefused() bool { return a.Health.State == policy.ServiceRefused }
 
 // Availabilities is [Store.List] without the operator's details, which cost more to read.
 func (s Store) Availabilities(ctx context.Context) ([]Availability, error) {

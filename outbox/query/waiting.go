@@ -40,6 +40,9 @@ type Waiting struct {
 	Estimate time.Duration
 }
 
+// serviceRefused is a condition on a row of dispatch_accounts.
+const serviceRefused = `memory @> '{"health": {"state": "service_refused"}}'`
+
 // parkedColumn selects the account and reason of a parked intent i as an array. The
 // need 0 is a request that buys nothing, which only a throttle or the request limit delays. The needs from 4 on are last calls
 // and orders of a failing kind, which may wait although the account sells others.
@@ -50,6 +53,7 @@ var parkedColumn = `CASE WHEN i.finished_at IS NULL THEN (
 		WHEN t.need = 0 THEN CASE WHEN a.throttled_until > now() THEN 'throttled' WHEN d.pace_seconds > 0 THEN 'request_limit' ELSE 'queued' END
 		ELSE coalesce(
 			` + accountstate.HoldSQL + `,
+			CASE WHEN t.need >= 8 AND d.` + serviceRefused + ` THEN 'service_refused' END,
 			CASE WHEN t.need >= 4 OR d.down OR d.memory ? 'health' AND NOT d.memory ? 'aside' THEN 'carrier_down' END,
 			nullif(d.bottleneck, ''), 'queued'
 		)
@@ -83,10 +87,11 @@ var failureColumn = `CASE WHEN i.finished_at IS NULL AND i.calls > 0 AND i.settl
 	SELECT ARRAY[CASE
 		WHEN i.state = 'in_doubt' THEN 'looking_up'
 		WHEN (SELECT memory @> '{"health": {"in_outage": true}}' ` + accountstate.DispatchRow("i.carrier") + `) THEN 'carrier_down'
+		WHEN c.reason = '` + string(machine.AccountHeld) + `' AND (SELECT ` + serviceRefused + ` ` + accountstate.DispatchRow("i.carrier") + `) THEN 'service_refused'
 		ELSE 'retrying'
 	END, c.carrier_code, CASE WHEN c.carrier_code IN ('not_sent', 'no_answer') THEN '' ELSE c.carrier_message END]
 	FROM (
-		SELECT c.kind, c.carrier_code, c.carrier_message FROM carrier_calls AS c
+		SELECT c.kind, c.reason, c.carrier_code, c.carrier_message FROM carrier_calls AS c
 		WHERE c.intent_id = i.intent_id AND CASE c.kind
 			WHEN 'buy' THEN c.outcome IN ('not_bought', 'unknown') AND c.reason <> '` + string(machine.NotBegun) + `'
 				OR c.outcome = 'rejected' AND c.carrier_code || c.carrier_message <> ''
@@ -162,7 +167,7 @@ const aheadInQueues = `
 // intent's own. The estimate is optional: after an error it stays empty.
 func (r *Reader) estimateWait(ctx context.Context, i *Intent) {
 	switch policy.Reason(i.Waiting.Reason) {
-	case "", "lost_commits", "account_removed", "worker_outdated", "earlier_version", "retrying", "looking_up",
+	case "", "lost_commits", "account_removed", "worker_outdated", "earlier_version", "retrying", "looking_up", "service_refused",
 		policy.Paused, policy.OutOfFunds, policy.BadCredentials, policy.CarrierDown:
 		return
 	default:

@@ -5,11 +5,13 @@ import (
 	"math/rand/v2"
 	"testing"
 	"time"
+	"uuid"
 
 	"github.com/stretchr/testify/require"
 
 	"waybill/outbox/accept"
 	"waybill/outbox/machine"
+	"waybill/outbox/query"
 	"waybill/test/testdb"
 )
 
@@ -25,6 +27,14 @@ func (w *world) refusesService() bool {
 		}
 	}
 	return false
+}
+
+// waitOf returns why an order waits. The first order has the number 1.
+func (w *world) waitOf(order int) query.Waiting {
+	id := testdb.Value[uuid.UUID](w.t, w.db, `SELECT intent_id FROM label_intents WHERE order_id = $1`, order)
+	intent, err := w.box.Intent(w.t.Context(), w.orders[order-1].CallerID, id)
+	require.NoError(w.t, err)
+	return intent.Waiting
 }
 
 func withoutSerials(t *testing.T, s scope) *history {
@@ -54,6 +64,8 @@ func TestOrdersOfARefusedServiceWaitWhileOthersSell(t *testing.T) {
 				w.run(2*time.Second, latency, nil)
 				require.Equal(t, []int{round + 1, refused}, []int{w.count(machine.Purchased), w.count(machine.Pending)})
 				require.True(t, w.refusesService())
+				require.Equal(t, "service_refused", w.waitOf(1).Reason)
+				require.Equal(t, "service_refused", w.waitOf(refused).Reason)
 			}
 			calls := testdb.Value[int](t, w.db, `SELECT count(*) FROM carrier_calls WHERE carrier_code = '160426'`)
 			require.Less(t, calls, refused+rounds*3, "only trials follow the first refusals")

@@ -89,7 +89,9 @@ func accountDetails(a accountstate.Status) []string {
 	case a.CarrierCode != "":
 		parts = append(parts, a.CarrierCode)
 	}
-	if h := a.Health; h.State != "" {
+	if h := a.Health; a.ServiceRefused() {
+		parts = append(parts, "needs an operator: "+h.Cause)
+	} else if h.State != "" {
 		parts = append(parts, strings.TrimSuffix("carrier "+string(h.State)+": "+h.Cause, ": "))
 	}
 	if next := a.Health.NextTrial; !next.IsZero() {

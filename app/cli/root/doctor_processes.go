@@ -137,6 +137,8 @@ func checkSelling(ctx context.Context, r *report, pool *pgxpool.Pool) {
 			r.warn("account "+a.Carrier, "it is not selling, because its state is "+string(a.State), remedy)
 		} else if a.Down() {
 			r.warn("account "+a.Carrier, "it is not selling, because its purchases fail or time out", remedy)
+		} else if a.ServiceRefused() {
+			r.warn("account "+a.Carrier, a.Health.Cause, "Read the carrier's message on an order that got this error.")
 		}
 	}
 }

@@ -39,8 +39,11 @@ func (p *Problems) customs(l *carrier.Limits, s *carrier.Shipment) {
 
 func (p *Problems) missingDeclaration(l *carrier.Limits, s *carrier.Shipment) {
 	rule := Forbidden
-	required := "is required: the parcel crosses a customs border, or is military or Pacific territory mail"
-	if s.ShipFrom.Country == "GB" && s.ShipTo.Country == "GB" {
+	required := "is required: the parcel crosses a customs border"
+	switch from, to := s.ShipFrom.Country, s.ShipTo.Country; {
+	case from == "US" && to == "US":
+		required = "is required for military addresses and the Pacific territories"
+	case from == "GB" && to == "GB":
 		rule, required = Forbidden|Recent, "is required: Guernsey and Jersey each have a customs border"
 	}
 	if l.Offers(carrier.FeatureCustoms) {
@@ -61,7 +64,7 @@ func checkDeclaration(l *carrier.Limits, s *carrier.Shipment) Problems {
 	}
 	p.text("/explanation", c.Explanation, longest)
 	p.emptyOrOneOf("/buyer", c.Buyer, "consumer", "business")
-	p.Unless(Forbidden|Recent, c.Buyer != "" || !commercialToEU(l, s) || !l.Offers(carrier.FeatureProductIDs), "/buyer", "is required for merchandise and samples sent to the EU")
+	p.Unless(Forbidden|Recent, c.Buyer != "" || !commercialToEU(l, s) || !l.Offers(carrier.FeatureProductIDs), "/buyer", "is required for merchandise and samples sent to "+theEU(s))
 	p.Unless(Malformed, carrier.IsCurrency(c.Currency), "/currency", "must be an ISO 4217 code such as USD")
 	p.Unless(Unsupported, l.Customs.Currency == "" || c.Currency == l.Customs.Currency, "/currency", "must be "+l.Customs.Currency+" for this carrier")
 	p.emptyOrOneOf("/duties_paid_by", c.DutiesPaidBy, carrier.Recipient, carrier.Sender)
@@ -91,6 +94,14 @@ func commercialToEU(l *carrier.Limits, s *carrier.Shipment) bool {
 	return commercial && toEU && !geo.InEU(s.ShipFrom.Country)
 }
 
+// theEU names the destination of goods that are [commercialToEU].
+func theEU(s *carrier.Shipment) string {
+	if geo.InEU(s.ShipTo.Country) {
+		return "the EU"
+	}
+	return s.ShipTo.Country + ", where USPS applies the EU's rules"
+}
+
 func checkItem(l *carrier.Limits, s *carrier.Shipment, item carrier.CustomsItem) Problems {
 	var p Problems
 	p.required("/description", item.Description, l.Customs.Description)
@@ -115,7 +126,7 @@ func checkItem(l *carrier.Limits, s *carrier.Shipment, item carrier.CustomsItem)
 	p.text("/product_ids/manufacturer", ids.Manufacturer, 64)
 	p.Unless(Malformed, gtinPattern.MatchString(ids.GTIN), "/product_ids/gtin", "must have 8, 12, 13 or 14 digits")
 	if l.Offers(carrier.FeatureProductIDs) && !l.Customs.ProductIDsOptional && commercialToEU(l, s) && s.Customs.Buyer == "consumer" {
-		p.Unless(Forbidden|Recent, ids.Merchant != "" && ids.Manufacturer != "", "/product_ids", "must have merchant and manufacturer for goods sold to consumers in the EU")
+		p.Unless(Forbidden|Recent, ids.Merchant != "" && ids.Manufacturer != "", "/product_ids", "must have merchant and manufacturer for goods sold to consumers in "+theEU(s))
 	}
 	return p
 }

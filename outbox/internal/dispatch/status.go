@@ -86,7 +86,7 @@ func (l *statusLog) report(s *state, now time.Time) {
 		causes := slices.DeleteFunc([]string{string(reason), f.code, f.transportError}, func(cause string) bool { return cause == "" })
 		l.log.Report(errors.New(strings.Join(causes, ": ")), zap.String("reason", string(reason)))
 	case s.RefusedServices(s.now) != "":
-		l.log.Report(errors.New(s.Health(s.now).Cause), zap.String("reason", string(policy.BadCredentials)))
+		l.log.Report(errors.New(s.Health(s.now).Cause), zap.String("reason", string(policy.ServiceRefused)))
 	case s.Failures == 0 && !s.Tripped(s.now) && now.Sub(f.last) > failureLasts:
 		l.failures = failureRun{}
 		l.log.Report(nil)

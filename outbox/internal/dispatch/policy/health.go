@@ -15,6 +15,9 @@ const (
 	Healthy    State = "healthy"    // Closed: purchases go up to the concurrency limit.
 	Down       State = "down"       // Open: purchases wait, and probes run.
 	Recovering State = "recovering" // Half-open: one trial purchase goes, and then a growing number.
+
+	// ServiceRefused is a closed breaker at an account that the carrier refuses for some services. It needs an operator.
+	ServiceRefused State = "service_refused"
 )
 
 // Health describes a circuit breaker. Cause is for operators to read. NextTrial is set only while the account is down.
@@ -75,7 +78,7 @@ func (a *Account) Health(now time.Time) Health {
 	case cause != "":
 		return Health{State: Recovering, Cause: cause}
 	case a.RefusedServices(now) != "":
-		return Health{State: Recovering, Cause: "the carrier refuses the account for " + a.RefusedServices(now)}
+		return Health{State: ServiceRefused, Cause: "the carrier refuses the account for " + a.RefusedServices(now)}
 	case len(a.Aside.Kinds) > 0 && !a.Aside.LastFailure.IsZero():
 		return Health{State: Recovering, Cause: "it sells, except for " + a.Aside.describe()}
 	case a.Draining, a.Degraded(now):
