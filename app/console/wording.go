@@ -251,7 +251,7 @@ var reasons = map[string]string{ //nolint:gosec // G101: bad_credentials is a re
 	"spend_limit":     "The account had reached its daily spend limit.",
 	"out_of_funds":    "The account was out of funds.",
 	"bad_credentials": "The carrier refused the account's credentials.",
-	"carrier_down":    "The carrier was down.",
+	"carrier_down":    "The carrier was down, or refused the account for this service.",
 	"throttled":       "The carrier was throttling the account.",
 
 	// Why a choice was skipped when the order was accepted.

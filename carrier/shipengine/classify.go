@@ -182,6 +182,8 @@ func readErrors(answer carrierhttp.Answer) wireErrors {
 // result is what an error answer says, before it is judged. Its code is that of the first error.
 func (c wireErrors) result(p carrier.Purchase, answer carrierhttp.Answer) carrier.Result {
 	result := carrier.Result{RetryAfter: answer.RetryAfter(), AccountFault: classify(answer.Status, c).fault}
+	// Status 400 comes from validating the request, where the account may be unfit only for this route or option.
+	result.FaultMayBeOrder = answer.Status == http.StatusBadRequest && result.AccountFault == carrier.BadCredentials
 	if len(c) > 0 {
 		result.Code = carrier.Sanitise(c[0].Code)
 		result.Message = answer.Reason(p.Shipment)

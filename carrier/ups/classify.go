@@ -85,6 +85,7 @@ func judgeRefusal(s carrier.Shipment, a carrierhttp.Answer) carrier.Result {
 		r.Outcome = carrier.Unknown
 	case e.fault(s) != "":
 		r.AccountFault = e.fault(s)
+		r.FaultMayBeOrder = r.AccountFault == carrier.BadCredentials // The account may be unfit only for this route or option.
 	default:
 		r.Outcome = carrier.Rejected
 	}

@@ -36,12 +36,7 @@ func (a *Adapter) Buy(ctx context.Context, p carrier.Purchase) carrier.Result {
 	if result.Outcome == carrier.Rejected && a.expired(p) {
 		return runOut() // The date passed during the call, which may be why it was refused.
 	}
-	result = answer.Conclude(result, p.Shipment, a.Sandbox())
-	if result.FaultMayBeOrder {
-		c, _ := readComplaint(answer)
-		result.FaultMayBeOrder = c.fault() == "" // USPS never sends an account's code for a fault of the order.
-	}
-	return result
+	return answer.Conclude(result, p.Shipment, a.Sandbox())
 }
 
 const keyHeader = "X-Idempotency-Key"

@@ -35,7 +35,7 @@ var (
 	accountCodes = []string{
 		"100001", "100002", // the payment account is unknown or inactive
 		"160302", "160173", "160259", "160290", "160332", "160088", "030033", // not enrolled or not set up
-		"160154", "160207", "160208", "160391", "160392", // the account's type
+		"160154", "160391", // the account's type
 		"160215", "160218", "160219", "160220", "160221", "160222", "160223", "160224", "160225", // payment roles
 		"160226", "160227", "160228", "160229", "160254", "160289", "160369", "160372", "160390",
 	}
@@ -45,6 +45,7 @@ var (
 		codeNoSerials,
 		"160303", "160304", "160305", // not enrolled for returns or for exports
 		"160212", "160255", // no contract for the mail class
+		"160207", "160208", "160392", // the mail class needs another type of account
 	}
 	transientCodes = append([]string{"100005", "160368", "160377"}, addressCheckCodes...)
 )
@@ -71,7 +72,10 @@ func judge(p carrier.Purchase, a carrierhttp.Answer) carrier.Result {
 	if result.Outcome == carrier.Unknown {
 		return result
 	}
-	result.AccountFault, result.FaultOfService = c.fault(), c.has(serviceCodes)
+	result.AccountFault = c.fault()
+	if result.AccountFault == "" && c.has(serviceCodes) {
+		result.AccountFault, result.FaultOfService = carrier.BadCredentials, true
+	}
 	if c.has([]string{codeNoSerials}) {
 		result.Message = carrier.Sanitise("USPS has run out of tracking numbers for this service. Set another mid in carriers.yaml. " + result.Message)
 	}
@@ -146,11 +150,12 @@ func (c complaint) has(codes []string) bool {
 	return slices.Contains(codes, c.Error.Code)
 }
 
+// fault returns the fault of the whole account that the error reports, if any.
 func (c complaint) fault() carrier.AccountFault {
 	switch {
 	case c.has(fundsCodes):
 		return carrier.OutOfFunds
-	case c.has(accountCodes), c.has(serviceCodes):
+	case c.has(accountCodes):
 		return carrier.BadCredentials
 	}
 	return ""
@@ -163,7 +168,7 @@ func refusalError(a carrierhttp.Answer) error {
 	switch fault := c.fault(); {
 	case !documented:
 		return a.Err()
-	case a.Status == http.StatusBadRequest && fault != "" && !c.has(serviceCodes):
+	case a.Status == http.StatusBadRequest && fault != "":
 		return fmt.Errorf("%w: %w", a.Err(), &carrier.AccountError{Fault: fault, Code: code})
 	}
 	return fmt.Errorf("%w (error %s)", a.Err(), code)

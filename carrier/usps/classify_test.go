@@ -49,13 +49,23 @@ func TestAccountFaultsNeverBlameTheOrder(t *testing.T) {
 	t.Parallel()
 	for code, ofService := range map[string]bool{
 		"160426": true, "160255": true, "160212": true, "160303": true, "160304": true, "160305": true,
-		"160302": false, "160088": false, "030033": false, "160391": false, "160392": false, "100002": false,
+		"160207": true, "160208": true, "160392": true,
+		"160302": false, "160088": false, "030033": false, "160391": false, "100002": false,
 	} {
 		a, _ := newStand(t, blind, func(w http.ResponseWriter, _ *http.Request) { refuseCode(w, code, strings.Repeat("No. ", 90)) })
 		r := a.Buy(t.Context(), goodPurchase())
 		require.Equal(t, []any{carrier.NotBought, carrier.BadCredentials, code, ofService}, []any{r.Outcome, r.AccountFault, r.Code, r.FaultOfService})
 		require.False(t, r.FaultMayBeOrder || r.AboutOrder, code)
 		require.Equal(t, code == "160426", strings.Contains(carrier.Sanitise(r.Message), "mid in carriers.yaml"), code)
+	}
+}
+
+func TestFaultOfOneServiceDoesNotHoldTheAccountsVoids(t *testing.T) {
+	t.Parallel()
+	for code, want := range map[string]carrier.AccountFault{"160255": "", "100002": carrier.BadCredentials} {
+		report := readVoid(answer(400, `{"error": {"code": "400", "errors": [{"code": "`+code+`"}]}}`), "92")
+		require.Equal(t, want, report.Fault, code)
+		require.False(t, report.Refused && report.Fault == "", "%s leaves the void open", code)
 	}
 }
 

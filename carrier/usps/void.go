@@ -44,7 +44,7 @@ const codeWrongLabel = "wrong_label"
 
 func readVoid(a carrierhttp.Answer, trackingNo string) carrierhttp.VoidReport {
 	c, documented := readComplaint(a)
-	refused := a.Status == http.StatusBadRequest && documented && !c.has(transientCodes)
+	refused := a.Status == http.StatusBadRequest && documented && !c.has(transientCodes) && !c.has(serviceCodes)
 	switch {
 	case a.Status == http.StatusOK && !c.has(cancelledCodes):
 		return readCancelled(a, trackingNo)

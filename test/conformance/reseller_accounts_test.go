@@ -39,12 +39,29 @@ func TestExhaustedAccountNeverRejectsAnOrder(t *testing.T) {
 			// Error 160255.
 			"An approved contract could not be found for PARCEL_SELECT. Please contact a sales representative.",
 			// Invented.
-			"The tracking number range is exhausted.", "No tracking numbers are available.", "You have reached your monthly shipment limit.",
+			"The tracking number range is exhausted.", "No tracking numbers are available.",
 		} {
 			r := e.buy(t, set, plain(e.kind), message)
 			requireAccountFault(t, r, e.kind+": "+message)
 			require.False(t, r.FaultMayBeOrder, e.kind+": "+message)
 			require.True(t, r.FaultOfService, e.kind+": "+message)
+		}
+	}
+}
+
+// The messages are invented. An order that waited for such a fault would wait forever, and hold up its service.
+func TestOrderThatMayBeAtFaultDoesNotSetItsServiceAside(t *testing.T) {
+	t.Parallel()
+	set := accounts.Start(t)
+	for _, e := range relayedErrors() {
+		for _, message := range []string{"You have reached your monthly shipment limit.", "The insured amount is above your plan limit."} {
+			r := e.buy(t, set, plain(e.kind), message)
+			requireAccountFault(t, r, e.kind+": "+message)
+			require.True(t, r.FaultMayBeOrder, e.kind+": "+message)
+			require.False(t, r.FaultOfService, e.kind+": "+message)
+		}
+		for _, message := range []string{"The item has no serial numbers.", "The return has no tracking numbers."} {
+			require.False(t, e.buy(t, set, plain(e.kind), message).FaultOfService, e.kind+": "+message)
 		}
 	}
 }

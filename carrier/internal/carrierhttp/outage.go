@@ -34,15 +34,17 @@ var (
 	loginPattern = anyOf(`access (licen[sc]e|attempts)|(api|access|oauth) (key|token)|user ?(id|name)|password|credentials?|login`,
 		`authenticat(e|ion)|(shipper|meter) ?number`)
 
-	// setupPattern matches a problem of the account's configuration or plan. The later lines have the terms of USPS's errors.
+	// setupPattern matches a problem of the account's configuration or plan. The last two lines have the terms of USPS's errors.
 	setupPattern = anyOf(`carrier_id|courier is not found|upgrade your (\w+ )?(plan|subscription)|(your|inactive|expired) subscription`,
+		`(monthly|plan|subscription) (\w+ )?(limit|quota|allowance)`,
 		`eps account|accounttype of|manifestmid|crid|provider is not configured|roles|payer role required|payment auth token`,
 		`supported for pc postage providers|account(type|number): required`)
 
-	// serviceFaultPattern matches an account that lacks tracking numbers, an allowance or a contract for the service.
-	serviceFaultPattern = anyOf(`available serial|all serials are|(no|out of) (more |available )?(tracking|serial) numbers`,
-		`(tracking|serial) numbers? (\w+ ){0,3}(exhausted|depleted|used up)`, `(monthly|plan|subscription) (\w+ )?(limit|quota|allowance)`,
-		`approved contract|enrolled in usps ship`)
+	// serviceFaultPattern matches an account that lacks a contract or tracking numbers for the service. The order is
+	// then never rejected, so no phrase may fit a fault of one order. The first line has the terms of USPS's errors.
+	serviceFaultPattern = anyOf(`available serial|all serials are|approved contract|enrolled in usps ship`,
+		`(no more|no available|out of) (tracking|serial) numbers|no (tracking|serial) numbers (are )?(available|left)`,
+		`(tracking|serial) numbers? (\w+ ){0,3}(exhausted|depleted|used up)`)
 
 	// payerPattern matches a problem of the account that pays, which the order may name itself.
 	payerPattern = anyOf(`(invalid|missing) (\w+ )?account|credit ?card|payment method`,

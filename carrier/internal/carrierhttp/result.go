@@ -93,8 +93,6 @@ func (a Answer) Refusal(r carrier.Result) carrier.Result {
 	if r.Outcome == carrier.NotBought {
 		r.AccountFault = cmp.Or(r.AccountFault, a.Fault())
 		r.AboutOrder = r.AboutOrder && r.AccountFault == ""
-		// Status 400 comes from validating the request, where an account may be unfit for one service or route only.
-		r.FaultMayBeOrder = r.FaultMayBeOrder || a.Status == http.StatusBadRequest && r.AccountFault == carrier.BadCredentials && !r.FaultOfService
 	}
 	return r
 }
