@@ -3,6 +3,70 @@
 
 -- Tables, indexes and triggers
 
+-- outbox/internal/intent: Each label that was bought, with its price, its hold and the state of its void.
+CREATE TABLE public.labels (
+    label_id uuid NOT NULL,
+    intent_id uuid NOT NULL,
+    caller_id text NOT NULL,
+    order_id bigint,
+    parcel_no integer NOT NULL,
+    label_version integer NOT NULL,
+    carrier text NOT NULL,
+    account text NOT NULL,
+    service text NOT NULL,
+    tracking_no text NOT NULL,
+    cost_cents bigint NOT NULL,
+    currency text NOT NULL,
+    label_format text NOT NULL,
+    created_by_key text NOT NULL,
+    carrier_key text NOT NULL,
+    reference text NOT NULL,
+    carrier_label_id text NOT NULL,
+    learned_by text NOT NULL,
+    bought_at timestamp with time zone NOT NULL,
+    void_state text DEFAULT 'none'::text NOT NULL,
+    voided_at timestamp with time zone,
+    document_state text DEFAULT 'stored'::text NOT NULL,
+    revision integer DEFAULT 1 NOT NULL,
+    held boolean DEFAULT false NOT NULL,
+    note text DEFAULT ''::text NOT NULL,
+    custom_reference text DEFAULT ''::text NOT NULL,
+    weight_g bigint,
+    void_requested_at timestamp with time zone,
+    void_code text DEFAULT ''::text NOT NULL,
+    void_message text DEFAULT ''::text NOT NULL,
+    replaced_at timestamp with time zone,
+    shop text DEFAULT ''::text NOT NULL,
+    order_text text COLLATE pg_catalog."C",
+    order_quoted boolean DEFAULT false NOT NULL,
+    cost_unknown boolean DEFAULT false NOT NULL,
+    test_mode boolean DEFAULT false NOT NULL,
+    discarded text,
+    billed_on_use boolean DEFAULT false NOT NULL,
+    forms_due boolean DEFAULT false NOT NULL,
+    lost_no smallint DEFAULT 0 NOT NULL,
+    warning text DEFAULT ''::text NOT NULL,
+    carrier_name text,
+    pieces smallint DEFAULT 1 NOT NULL,
+    delivery_days smallint,
+    delivery_date date,
+    void_failures integer DEFAULT 0 NOT NULL,
+    document_failures integer DEFAULT 0 NOT NULL,
+    void_sends integer,
+    released_at timestamp with time zone,
+    held_by_operator boolean DEFAULT false NOT NULL,
+    confirmed_version integer,
+    hold_released boolean DEFAULT false NOT NULL,
+    confirmed_void timestamp with time zone,
+    saved_as_return boolean DEFAULT false NOT NULL,
+    CONSTRAINT labels_cost_cents_check CHECK ((cost_cents >= 0)),
+    CONSTRAINT labels_currency_check CHECK ((currency ~ '^[A-Z]{3}$'::text)),
+    CONSTRAINT labels_document_state_check CHECK ((document_state = ANY (ARRAY['stored'::text, 'due'::text, 'none'::text]))),
+    CONSTRAINT labels_learned_by_check CHECK ((learned_by = ANY (ARRAY['call'::text, 'lookup'::text, 'late_call'::text, 'person'::text]))),
+    CONSTRAINT labels_void_state_check CHECK ((void_state = ANY (ARRAY['none'::text, 'requested'::text, 'voided'::text, 'refused'::text, 'in_doubt'::text]))),
+    CONSTRAINT labels_voided CHECK (((void_state = 'voided'::text) = (voided_at IS NOT NULL)))
+);
+
 -- migrations: The migrations that have been applied, with their checksums.
 CREATE TABLE public.schema_migrations (
     version integer NOT NULL,
@@ -163,69 +227,6 @@ CREATE TABLE public.label_tracking (
     CONSTRAINT label_tracking_scanned CHECK (((state = 'scanned'::text) = (scan_recorded_at IS NOT NULL))),
     CONSTRAINT label_tracking_state_check CHECK ((state = ANY (ARRAY['unchecked'::text, 'not_scanned'::text, 'unknown'::text, 'scanned'::text]))),
     CONSTRAINT label_tracking_unused CHECK (((NOT unused) OR ((state = 'not_scanned'::text) AND (refund_by IS NOT NULL))))
-);
-
--- outbox/internal/intent: Each label that was bought, with its price, its hold and the state of its void.
-CREATE TABLE public.labels (
-    label_id uuid NOT NULL,
-    intent_id uuid NOT NULL,
-    caller_id text NOT NULL,
-    order_id bigint,
-    parcel_no integer NOT NULL,
-    label_version integer NOT NULL,
-    carrier text NOT NULL,
-    account text NOT NULL,
-    service text NOT NULL,
-    tracking_no text NOT NULL,
-    cost_cents bigint NOT NULL,
-    currency text NOT NULL,
-    label_format text NOT NULL,
-    created_by_key text NOT NULL,
-    carrier_key text NOT NULL,
-    reference text NOT NULL,
-    carrier_label_id text NOT NULL,
-    learned_by text NOT NULL,
-    bought_at timestamp with time zone NOT NULL,
-    void_state text DEFAULT 'none'::text NOT NULL,
-    voided_at timestamp with time zone,
-    document_state text DEFAULT 'stored'::text NOT NULL,
-    revision integer DEFAULT 1 NOT NULL,
-    held boolean DEFAULT false NOT NULL,
-    note text DEFAULT ''::text NOT NULL,
-    custom_reference text DEFAULT ''::text NOT NULL,
-    weight_g bigint,
-    void_requested_at timestamp with time zone,
-    void_code text DEFAULT ''::text NOT NULL,
-    void_message text DEFAULT ''::text NOT NULL,
-    replaced_at timestamp with time zone,
-    shop text DEFAULT ''::text NOT NULL,
-    order_text text COLLATE pg_catalog."C",
-    order_quoted boolean DEFAULT false NOT NULL,
-    cost_unknown boolean DEFAULT false NOT NULL,
-    test_mode boolean DEFAULT false NOT NULL,
-    discarded text,
-    billed_on_use boolean DEFAULT false NOT NULL,
-    forms_due boolean DEFAULT false NOT NULL,
-    lost_no smallint DEFAULT 0 NOT NULL,
-    warning text DEFAULT ''::text NOT NULL,
-    carrier_name text,
-    pieces smallint DEFAULT 1 NOT NULL,
-    delivery_days smallint,
-    delivery_date date,
-    void_failures integer DEFAULT 0 NOT NULL,
-    document_failures integer DEFAULT 0 NOT NULL,
-    void_sends integer,
-    released_at timestamp with time zone,
-    held_by_operator boolean DEFAULT false NOT NULL,
-    confirmed_version integer,
-    hold_released boolean DEFAULT false NOT NULL,
-    confirmed_void timestamp with time zone,
-    CONSTRAINT labels_cost_cents_check CHECK ((cost_cents >= 0)),
-    CONSTRAINT labels_currency_check CHECK ((currency ~ '^[A-Z]{3}$'::text)),
-    CONSTRAINT labels_document_state_check CHECK ((document_state = ANY (ARRAY['stored'::text, 'due'::text, 'none'::text]))),
-    CONSTRAINT labels_learned_by_check CHECK ((learned_by = ANY (ARRAY['call'::text, 'lookup'::text, 'late_call'::text, 'person'::text]))),
-    CONSTRAINT labels_void_state_check CHECK ((void_state = ANY (ARRAY['none'::text, 'requested'::text, 'voided'::text, 'refused'::text, 'in_doubt'::text]))),
-    CONSTRAINT labels_voided CHECK (((void_state = 'voided'::text) = (voided_at IS NOT NULL)))
 );
 
 -- storage/archive: The rows of manifest_labels for archived labels, packed into arrays.
@@ -1035,12 +1036,13 @@ CREATE TABLE public.kept_documents (
     content bytea NOT NULL
 );
 
--- outbox/query: The log that changed_from reads, which triggers fill and an ordinary purchase leaves alone.
+-- outbox/query: The log that changed_from reads and that dates each stop, which triggers fill and an ordinary purchase leaves alone.
 CREATE TABLE public.label_changes (
     change_id uuid DEFAULT gen_random_uuid() NOT NULL,
     label_id uuid NOT NULL,
     changed_at timestamp with time zone DEFAULT clock_timestamp() NOT NULL,
-    caller_id text NOT NULL
+    caller_id text NOT NULL,
+    must_stay boolean
 );
 
 -- storage/document: Each label's printable bytes, or their key in object storage.
@@ -1080,7 +1082,7 @@ CREATE TABLE public.label_pieces (
     CONSTRAINT label_pieces_piece_no_check CHECK ((piece_no > 0))
 );
 
--- order/wave: The labels that have joined a wave, have been printed, or have an acknowledged departure.
+-- order/wave: The labels that have joined a wave, have been printed or pulled, or have an acknowledged departure.
 CREATE TABLE public.label_prints (
     label_id uuid NOT NULL,
     wave_no bigint,
@@ -1170,6 +1172,8 @@ CREATE TABLE public.manifest_forms (
     format text NOT NULL,
     content bytea,
     created_at timestamp with time zone DEFAULT now() NOT NULL,
+    erase_at timestamp with time zone,
+    erased_intents uuid[],
     CONSTRAINT manifest_forms_content CHECK (((document_state = 'stored'::text) = (content IS NOT NULL))),
     CONSTRAINT manifest_forms_document_state_check CHECK ((document_state = ANY (ARRAY['stored'::text, 'pending'::text, 'lost'::text, 'expired'::text])))
 );
@@ -1181,7 +1185,8 @@ CREATE TABLE public.manifests (
     idem_key text NOT NULL COLLATE pg_catalog."C",
     request_hash bytea NOT NULL,
     truncated boolean NOT NULL,
-    created_at timestamp with time zone DEFAULT now() NOT NULL
+    created_at timestamp with time zone DEFAULT now() NOT NULL,
+    accepted_labels uuid[]
 );
 
 -- reconcile/books: The amounts of month_entries, divided by invoice and by payment.
@@ -1243,6 +1248,21 @@ CREATE TABLE public.order_views (
     shop text NOT NULL COLLATE pg_catalog."C"
 )
 WITH (autovacuum_vacuum_scale_factor='0.02');
+
+-- order/wave: The first time that an application fetched each piece of a label through the API.
+CREATE TABLE public.piece_fetches (
+    label_id uuid NOT NULL,
+    fetched_at timestamp with time zone DEFAULT now() NOT NULL,
+    piece_no smallint NOT NULL
+);
+
+-- order/wave: The console's latest print of each piece of a label, and the wave's download that has it.
+CREATE TABLE public.piece_prints (
+    label_id uuid NOT NULL,
+    piece_no smallint NOT NULL,
+    printed_at timestamp with time zone,
+    downloaded_at timestamp with time zone
+);
 
 -- outbox/internal/intent: Hourly totals of purchases, with separate rows for each session so that batches do not wait for each other.
 CREATE TABLE public.purchase_stats (
@@ -1508,7 +1528,8 @@ CREATE TABLE public.unprinted_labels (
     wave_no bigint,
     printer integer NOT NULL,
     carrier text NOT NULL COLLATE pg_catalog."C",
-    shop text NOT NULL COLLATE pg_catalog."C"
+    shop text NOT NULL COLLATE pg_catalog."C",
+    fetched boolean DEFAULT false NOT NULL
 )
 WITH (autovacuum_vacuum_scale_factor='0.02');
 
@@ -1546,7 +1567,8 @@ CREATE TABLE public.waves (
     request_key text NOT NULL,
     format text NOT NULL,
     created_by text NOT NULL,
-    created_at timestamp with time zone DEFAULT now() NOT NULL
+    created_at timestamp with time zone DEFAULT now() NOT NULL,
+    fetched boolean DEFAULT false NOT NULL
 );
 
 -- webhook: The delivery of each event to each endpoint.
@@ -1861,6 +1883,12 @@ ALTER TABLE ONLY public.order_search_progress
 
 ALTER TABLE ONLY public.order_views
     ADD CONSTRAINT order_views_pkey PRIMARY KEY (intent_id, view);
+
+ALTER TABLE ONLY public.piece_fetches
+    ADD CONSTRAINT piece_fetches_pkey PRIMARY KEY (label_id, piece_no);
+
+ALTER TABLE ONLY public.piece_prints
+    ADD CONSTRAINT piece_prints_pkey PRIMARY KEY (label_id, piece_no);
 
 ALTER TABLE ONLY public.processes
     ADD CONSTRAINT processes_pkey PRIMARY KEY (process_id);
@@ -2189,6 +2217,8 @@ CREATE INDEX manifest_counts_manifest ON public.manifest_counts USING btree (man
 
 CREATE INDEX manifest_forms_batch ON public.manifest_forms USING btree (batch_id);
 
+CREATE INDEX manifest_forms_erased ON public.manifest_forms USING btree (erase_at) WHERE ((erase_at IS NOT NULL) AND (document_state <> 'expired'::text));
+
 CREATE INDEX manifest_forms_stored ON public.manifest_forms USING btree (created_at) WHERE (document_state = 'stored'::text);
 
 CREATE INDEX manifest_labels_left_off ON public.manifest_labels USING btree (label_id) WHERE (left_off IS NOT NULL);
@@ -2252,6 +2282,8 @@ CREATE INDEX unmanifested_labels_class ON public.unmanifested_labels USING btree
 CREATE INDEX unprinted_labels_carrier ON public.unprinted_labels USING btree (carrier, label_id);
 
 CREATE INDEX unprinted_labels_expiry ON public.unprinted_labels USING btree (expires_at);
+
+CREATE INDEX unprinted_labels_fetched ON public.unprinted_labels USING btree (fetched, label_id);
 
 CREATE INDEX unprinted_labels_printer ON public.unprinted_labels USING btree (printer, label_id);
 
@@ -2347,7 +2379,7 @@ CREATE TRIGGER labels_mark_new AFTER INSERT ON public.labels REFERENCING NEW TAB
 CREATE TRIGGER labels_mark_stopped AFTER INSERT ON public.labels FOR EACH ROW WHEN (((new.void_state <> 'none'::text) OR new.held OR (new.replaced_at IS NOT NULL))) EXECUTE FUNCTION public.mark_labels('order_views');
 
 -- outbox/shippable: Marks all of a parcel's versions as changed when a label's void, hold or confirmation changes.
-CREATE TRIGGER labels_parcel_changed AFTER UPDATE OF void_state, held, confirmed_version ON public.labels FOR EACH ROW WHEN ((((old.void_state IS DISTINCT FROM new.void_state) OR (old.held IS DISTINCT FROM new.held)) OR (old.confirmed_version IS DISTINCT FROM new.confirmed_version))) EXECUTE FUNCTION public.record_parcel_change();
+CREATE TRIGGER labels_parcel_changed AFTER UPDATE OF void_state, held, confirmed_version, hold_released, confirmed_void ON public.labels FOR EACH ROW WHEN ((((((old.void_state IS DISTINCT FROM new.void_state) OR (old.held IS DISTINCT FROM new.held)) OR (old.confirmed_version IS DISTINCT FROM new.confirmed_version)) OR (old.hold_released IS DISTINCT FROM new.hold_released)) OR (old.confirmed_void IS DISTINCT FROM new.confirmed_void))) EXECUTE FUNCTION public.record_parcel_change();
 
 -- outbox/shippable: Passes an operator's hold to the parcel's next label.
 CREATE TRIGGER labels_pass_hold AFTER INSERT OR UPDATE OF discarded ON public.labels FOR EACH ROW WHEN (((new.label_version > 1) AND (new.discarded IS NULL))) EXECUTE FUNCTION public.pass_hold();
@@ -2378,6 +2410,8 @@ CREATE TRIGGER manifest_labels_mark_new AFTER INSERT ON public.manifest_labels R
 
 -- reconcile/books: Enforces that a closed month is not closed again, by numbering each close after the last reopening.
 CREATE TRIGGER number_month_close BEFORE INSERT ON public.month_closes FOR EACH ROW EXECUTE FUNCTION public.number_month_close();
+
+CREATE TRIGGER piece_fetches_mark_new AFTER INSERT ON public.piece_fetches REFERENCING NEW TABLE AS changed FOR EACH STATEMENT EXECUTE FUNCTION public.mark_fetches();
 
 ALTER TABLE ONLY public.allocations
     ADD CONSTRAINT allocations_reverses_fkey FOREIGN KEY (reverses) REFERENCES public.allocations(allocation_id);
@@ -2438,6 +2472,9 @@ ALTER TABLE ONLY public.month_entries
 
 ALTER TABLE ONLY public.month_reopenings
     ADD CONSTRAINT month_reopenings_month_revision_fkey FOREIGN KEY (month, revision) REFERENCES public.month_closes(month, revision);
+
+ALTER TABLE ONLY public.piece_prints
+    ADD CONSTRAINT piece_prints_label_id_fkey FOREIGN KEY (label_id) REFERENCES public.label_prints(label_id) ON DELETE CASCADE;
 
 ALTER TABLE ONLY public.recovery_declarations
     ADD CONSTRAINT recovery_declarations_caller FOREIGN KEY (caller_id) REFERENCES public.callers(caller_id);
@@ -2569,7 +2606,7 @@ BEGIN
     WHERE intent_id = intent AND created_at = (SELECT created_at FROM label_intents WHERE intent_id = intent);
 END $function$;
 
--- outbox/query: Deletes the changes of deleted labels.
+-- outbox/query: Deletes the changes and the fetches of deleted labels.
 CREATE OR REPLACE FUNCTION public.delete_label_changes()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -2580,6 +2617,7 @@ CREATE OR REPLACE FUNCTION public.delete_label_changes()
 AS $function$
 BEGIN
     DELETE FROM label_changes WHERE label_id = ANY (ARRAY(SELECT label_id FROM gone));
+    DELETE FROM piece_fetches WHERE label_id = ANY (ARRAY(SELECT label_id FROM gone));
     RETURN NULL;
 END $function$;
 
@@ -2619,6 +2657,22 @@ BEGIN
     RETURN NEW;
 END $function$;
 
+-- outbox/maintenance: Deletes the forms that list an erased order, or sets the time for that if their pickup is still to come.
+CREATE OR REPLACE FUNCTION public.erase_forms(batches uuid[], intent uuid)
+ RETURNS void
+ LANGUAGE plpgsql
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+AS $function$
+BEGIN
+    UPDATE manifest_forms AS f
+    SET erased_intents = f.erased_intents || intent, erase_at = greatest(
+        ((SELECT ship_date FROM manifest_batches WHERE batch_id = f.batch_id) + interval '36 hours') AT TIME ZONE 'UTC', f.created_at + interval '24 hours')
+    WHERE batch_id = ANY (batches) AND document_state <> 'expired';
+    UPDATE manifest_forms SET document_state = 'expired', content = NULL
+    WHERE batch_id = ANY (batches) AND document_state <> 'expired' AND erase_at <= now();
+END $function$;
+
 -- outbox/maintenance: Removes an erased order's personal data from the other tables, and keeps its direction and payer.
 CREATE OR REPLACE FUNCTION public.erase_order()
  RETURNS trigger
@@ -2645,8 +2699,7 @@ BEGIN
         );
         -- A worker that is storing a form holds this lock, and then checks for erased orders.
         PERFORM FROM manifest_batches WHERE batch_id = ANY (batches) ORDER BY batch_id FOR SHARE;
-        UPDATE manifest_forms SET document_state = 'expired', content = NULL
-        WHERE batch_id = ANY (batches) AND document_state <> 'expired';
+        PERFORM erase_forms(batches, NEW.intent_id);
     END IF;
 
     -- Tracking events say where the recipient lives. Rows without a history are updated too, in order to wait for a
@@ -2753,6 +2806,21 @@ EXCEPTION WHEN invalid_parameter_value THEN
     RETURN to_char(moment AT TIME ZONE 'UTC', 'YYYY-MM-DD');
 END $function$;
 
+-- order/wave: Marks newly fetched labels for the derived tables.
+CREATE OR REPLACE FUNCTION public.mark_fetches()
+ RETURNS trigger
+ LANGUAGE plpgsql
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+AS $function$
+BEGIN
+    INSERT INTO stale_marks (id, target)
+    SELECT label_id, 'unprinted_labels' FROM changed
+    UNION ALL
+    SELECT label_id, 'order_views' FROM changed WHERE EXISTS (SELECT FROM label_changes WHERE label_id = changed.label_id OFFSET 0);
+    RETURN NULL;
+END $function$;
+
 -- internal/derived: Marks orders and their labels for the derived tables.
 CREATE OR REPLACE FUNCTION public.mark_intents(intents uuid[])
  RETURNS void
@@ -2791,6 +2859,45 @@ AS $function$
 BEGIN
     INSERT INTO stale_marks (id, target) SELECT DISTINCT manifest_id, 'manifest_counts' FROM changed;
     RETURN NULL;
+END $function$;
+
+-- outbox/shippable: Reports whether a label's parcel must stay back, for the record in label_changes.
+CREATE OR REPLACE FUNCTION public.must_stay(l labels)
+ RETURNS boolean
+ LANGUAGE plpgsql
+ STABLE
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+ SET plan_cache_mode TO 'force_generic_plan'
+AS $function$
+BEGIN
+    RETURN (SELECT NOT (array_remove(ARRAY[CASE WHEN l.discarded IS NOT NULL THEN 'discarded' END, CASE WHEN l.void_state = 'voided' THEN 'voided'
+        END, CASE WHEN l.void_state COLLATE "POSIX" IN ('requested', 'in_doubt') THEN 'voiding' END, CASE WHEN bool_or(v.later AND v.state = 'live')
+        THEN 'replaced' END, CASE WHEN EXISTS (SELECT FROM carrier_calls AS cancellation WHERE cancellation.intent_id = l.intent_id AND
+        cancellation.outcome = 'cancel_requested' LIMIT 1 OFFSET 0) OR bool_or(v.later AND (SELECT reason = 'parcel_stopped' FROM carrier_calls AS
+        cancellation WHERE cancellation.intent_id = v.intent_id AND cancellation.outcome = 'cancel_requested' LIMIT 1 OFFSET 0)) THEN 'cancelled' END,
+        CASE WHEN bool_or(v.later AND v.state = 'buying') THEN 'being_replaced' END, CASE WHEN l.held THEN 'held' END, CASE WHEN (l.test_mode AND
+        (SELECT sells_real_labels()) OR l.carrier = ANY ((SELECT simulated_test_accounts())::text[])) THEN 'test' END, NULL], NULL) || CASE WHEN
+        count(*) = 0 AND NOT (l.void_state = 'refused' AND l.void_requested_at IS DISTINCT FROM l.confirmed_void) AND NOT l.hold_released OR
+        cardinality(array_remove(ARRAY[CASE WHEN l.discarded IS NOT NULL THEN 'discarded' END, CASE WHEN l.void_state = 'voided' THEN 'voided' END,
+        CASE WHEN l.void_state COLLATE "POSIX" IN ('requested', 'in_doubt') THEN 'voiding' END, CASE WHEN bool_or(v.later AND v.state = 'live') THEN
+        'replaced' END, CASE WHEN EXISTS (SELECT FROM carrier_calls AS cancellation WHERE cancellation.intent_id = l.intent_id AND
+        cancellation.outcome = 'cancel_requested' LIMIT 1 OFFSET 0) OR bool_or(v.later AND (SELECT reason = 'parcel_stopped' FROM carrier_calls AS
+        cancellation WHERE cancellation.intent_id = v.intent_id AND cancellation.outcome = 'cancel_requested' LIMIT 1 OFFSET 0)) THEN 'cancelled' END,
+        CASE WHEN bool_or(v.later AND v.state = 'buying') THEN 'being_replaced' END, CASE WHEN l.held THEN 'held' END, CASE WHEN (l.test_mode AND
+        (SELECT sells_real_labels()) OR l.carrier = ANY ((SELECT simulated_test_accounts())::text[])) THEN 'test' END, NULL], NULL)) > 0 THEN '{}'
+        ELSE array_remove(ARRAY[ CASE WHEN l.confirmed_version IS NULL AND max(v.label_version) FILTER (WHERE NOT v.later AND (v.held OR (SELECT
+        hold_released FROM labels WHERE label_id = v.label_id))) >= coalesce(max(v.label_version) FILTER (WHERE NOT v.later AND v.confirmed), 0) THEN
+        'earlier_held' END, CASE WHEN bool_or(v.later AND v.state = 'withdrawn' AND v.label_version > coalesce(l.confirmed_version, 0)) THEN
+        'later_voided' END, CASE WHEN bool_or(v.later AND v.state = 'failed' AND v.label_version > coalesce(l.confirmed_version, 0)) THEN
+        'replacement_failed' END, CASE WHEN (l.void_state = 'refused' AND l.void_requested_at IS DISTINCT FROM l.confirmed_void) AND NOT EXISTS (
+        SELECT FROM carrier_calls AS c WHERE c.intent_id = l.intent_id AND c.reason = 'unused' AND c.recorded_at = l.void_requested_at OFFSET 0 ) THEN
+        'void_refused' END, CASE WHEN l.hold_released THEN 'hold_released' END ], NULL) END) <@ '{test}' FROM LATERAL ( SELECT *, label_version >
+        l.label_version AS later FROM other_versions(l.intent_id, l.order_id, l.order_text, l.shop, l.parcel_no, l.pieces, l.label_version) ) AS v
+        WHERE l.label_version > 1 OR l.replaced_at IS NOT NULL OR CASE WHEN l.order_id IS NOT NULL THEN EXISTS (SELECT FROM label_intents AS n WHERE
+        n.label_version > 1 AND n.parcel_no BETWEEN l.parcel_no - 39 AND l.parcel_no::bigint + 39 AND n.order_id = l.order_id OFFSET 0) ELSE EXISTS
+        (SELECT FROM label_intents AS n WHERE n.label_version > 1 AND n.parcel_no BETWEEN l.parcel_no - 39 AND l.parcel_no::bigint + 39 AND
+        n.order_text = l.order_text AND n.shop = l.shop OFFSET 0) END);
 END $function$;
 
 -- reconcile/books: Numbers a close after its month's last reopening.
@@ -2977,7 +3084,7 @@ DECLARE
         WHERE i.intent_id = NEW.intent_id
     );
 BEGIN
-    INSERT INTO label_changes (label_id, caller_id) SELECT label_id, caller_id FROM labels WHERE intent_id = ANY (versions);
+    INSERT INTO label_changes (label_id, caller_id, must_stay) SELECT label_id, caller_id, must_stay(l) FROM labels AS l WHERE intent_id = ANY (versions);
     PERFORM mark_intents(versions);
     RETURN NULL;
 END $function$;

@@ -32,7 +32,7 @@ var (
 	service = slices.Concat(common, []string{
 		`SELECT, INSERT, UPDATE ON carrier_accounts, carrier_request_slots, dispatch_accounts, connector_declarations`,
 		`SELECT ON dispatch_tickets, dispatch_permits, spend_reservations`,
-		`SELECT ON unreadable_responses, all_manifest_labels, label_prints, unsuccessful_intents`,
+		`SELECT ON unreadable_responses, all_manifest_labels, unsuccessful_intents, label_changes, label_prints, piece_prints, piece_fetches`,
 		`SELECT, INSERT, UPDATE, DELETE ON stale_marks, unprinted_labels, unmanifested_labels, unmanifested_classes, manifest_counts, order_views`,
 		`SELECT, INSERT, UPDATE ON manifests, manifest_batches, manifest_labels, manifest_forms`,
 		`INSERT, UPDATE ON account_names, lineage_witnesses`,
@@ -54,7 +54,7 @@ var (
 		`INSERT ON label_intents, idempotency_keys, intent_metadata, intent_first_sent, finding_changes, risked_calls`,
 		`INSERT, UPDATE ON first_sent_conflicts`,
 		`SELECT, INSERT ON settlement_keys`,
-		`SELECT ON label_changes`,
+		`INSERT ON piece_fetches`,
 		`SELECT ON ` + financeTables,
 		`SELECT, INSERT ON ` + financeFacts,
 		`UPDATE ON findings`,
@@ -94,8 +94,8 @@ var (
 	})
 	Console = slices.Concat(API, Reconcile, []string{
 		`SELECT, INSERT, UPDATE, DELETE ON console_sessions, console_submissions, console_uploads`,
-		`SELECT, INSERT, UPDATE ON order_search, order_search_progress, waves, label_prints`,
-		`DELETE ON label_prints`,
+		`SELECT, INSERT, UPDATE ON order_search, order_search_progress, waves, label_prints, piece_prints`,
+		`DELETE ON label_prints, piece_prints, piece_fetches`,
 		`SELECT ON audit_log, callers, worker_heartbeats`,
 		`INSERT ON recovery_declarations`,
 		`SELECT, UPDATE ON webhook_deliveries`,

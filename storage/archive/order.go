@@ -81,6 +81,7 @@ type Label struct {
 	Discarded      *string `json:"discarded,omitzero" parquet:"discarded,optional"`
 	TestMode       bool    `json:"test_mode" parquet:"test_mode"`
 	BilledOnUse    bool    `json:"billed_on_use" parquet:"billed_on_use"`
+	SavedAsReturn  bool    `json:"saved_as_return" parquet:"saved_as_return"`
 
 	CostCents   int64     `json:"cost_cents" parquet:"cost_cents"`
 	CostUnknown bool      `json:"cost_unknown" parquet:"cost_unknown"`
