@@ -8,6 +8,7 @@ import (
 	"uuid"
 
 	"waybill/outbox/machine"
+	"waybill/outbox/maintenance"
 	"waybill/outbox/manifest"
 	"waybill/outbox/problem"
 	"waybill/outbox/query"
@@ -64,10 +65,10 @@ func (s *Service) VoidUnused(ctx context.Context, scope query.Scope, ids []uuid.
 	return s.Outbox.Unused.Void(ctx, scope, ids)
 }
 
-// Erase removes an order's personal data, and returns the number of its intents. It is safe to repeat.
-func (s *Service) Erase(ctx context.Context, shop, orderID, actor, why string) (int, error) {
+// Erase removes an order's personal data. It is safe to repeat.
+func (s *Service) Erase(ctx context.Context, shop, orderID, actor, why string) (maintenance.Erasure, error) {
 	if err := audit.CheckReason(why); err != nil {
-		return 0, err
+		return maintenance.Erasure{}, err
 	}
 	return s.Outbox.Maintenance.EraseOrder(ctx, shop, orderID, actor, why)
 }

@@ -183,7 +183,7 @@ func TestArchivingErases(t *testing.T) {
 	keys, err := objects.List(t.Context(), "", 10)
 	require.NoError(t, err)
 	require.Empty(t, keys)
-	require.Equal(t, 1, b.must(b.box.Maintenance.EraseOrder(t.Context(), "", s.Parcel.Order(), "ops", "a request")))
+	require.Equal(t, 1, b.eraseOrder("", s.Parcel.Order()))
 }
 
 func TestArchivedParcelsStayTaken(t *testing.T) {
@@ -392,4 +392,26 @@ func TestSettleRefusesAnArchivedLabel(t *testing.T) {
 	reused := charged(id, "SIM-1")
 	reused.Label.ID, reused.Label.TrackingNo = otherID, other.TrackingNo
 	require.NoError(t, settleWithoutKey(t.Context(), b.box, reused))
+}
+
+func TestOnlyANewResponseSaysThatItsLabelIsAReturn(t *testing.T) {
+	t.Parallel()
+	b, _ := setupObjects(t)
+	outbound, newReturn, oldReturn := submission(), submission(), submission()
+	newReturn.Shipment.Return, oldReturn.Shipment.Return = true, true
+	b.buyShipment(outbound)
+	b.buyShipment(newReturn)
+	old := b.buyShipment(oldReturn)
+	saved := b.accept(newReturn).Body
+	require.Contains(t, string(saved), `"return":true`)
+	b.exec(`UPDATE labels SET saved_as_return = false WHERE label_id = $1`, old.ID)
+	current := b.label(old.CallerID, old.ID)
+	require.Contains(t, string(current.EncodeCurrent()), `"return":true`)
+
+	for _, forget := range []func(){func() { b.exec(`DELETE FROM idempotency_keys`) }, func() { b.archiveAll() }} {
+		forget()
+		require.Equal(t, saved, b.accept(newReturn).Body)
+		require.NotContains(t, string(b.accept(oldReturn).Body), `"return"`)
+		require.NotContains(t, string(b.accept(outbound).Body), `"return"`)
+	}
 }

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"testing"
+	"time"
 	"uuid"
 
 	"github.com/riverqueue/river"
@@ -15,6 +16,7 @@ import (
 	"waybill/carrier"
 	"waybill/outbox/accept"
 	"waybill/outbox/jobs"
+	"waybill/outbox/purchase"
 	"waybill/outbox/query"
 	"waybill/outbox/revise"
 	"waybill/outbox/tracking"
@@ -396,4 +398,66 @@ func TestACancellationTracksItsLabelBeforeTheVoid(t *testing.T) {
 	b.change(left, revise.Change{Void: true})
 	require.NoError(t, b.sendVoid(t.Context(), left))
 	require.Equal(t, void.Voided, b.current(left).VoidState, "a deliberate void is sent")
+}
+
+// trackingHangs never responds to a tracking request.
+type trackingHangs struct{ *trackingCarrier }
+
+func (trackingHangs) Track(ctx context.Context, _ []carrier.ParcelRef) ([]carrier.Scan, error) {
+	<-ctx.Done()
+	return nil, ctx.Err()
+}
+
+func TestAnImpliedVoidLooksForAScanWithTrackingOff(t *testing.T) {
+	t.Parallel()
+	for name, stop := range map[string]func(*trackingBundle, query.Label){
+		"Cancellation": func(b *trackingBundle, l query.Label) { b.cancel(l.IntentID) },
+		"VoidPrevious": func(b *trackingBundle, l query.Label) {
+			b.buyWith(func(s *accept.Submission) {
+				s.Parcel, s.Parcel.LabelVersion, s.VoidPrevious, s.Shipment.Pieces = l.Parcel, 2, true, new(make(carrier.Pieces, 3))
+			})
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b := setupTracking(t, 2, nil)
+			var c carrier.Carrier = b.account
+			send := func(l query.Label) string {
+				voider := b.box.NewVoider(map[string]purchase.Account{"sim": {Carrier: c, Timeout: 2 * time.Second}})
+				require.NoError(t, voider.Work(t.Context(), &river.Job[jobs.VoidLabel]{
+					JobRow: &rivertype.JobRow{ID: 1, Attempt: 1}, Args: jobs.VoidLabel{LabelID: l.ID, Carrier: "sim"},
+				}))
+				return b.current(l).VoidState
+			}
+			stopped := func() query.Label {
+				l := b.buyWith(func(s *accept.Submission) { s.Shipment.Pieces = new(make(carrier.Pieces, 3)) })
+				stop(b, l)
+				return l
+			}
+			scanLastPiece := func(l query.Label) { b.account.scans[l.Pieces.Numbers()[2]] = carrier.Scan{State: carrier.Scanned} }
+
+			left := stopped()
+			scanLastPiece(left)
+			require.Equal(t, void.Refused, send(left))
+			require.Equal(t, []string{"scanned", "scanned"}, []string{b.current(left).VoidCode, b.current(left).Scan.State})
+			require.Empty(t, b.carrier.voids)
+			b.change(left, revise.Change{Void: true})
+			require.Equal(t, void.Voided, send(left), "a deliberate void is sent")
+
+			takenOver := stopped()
+			scanLastPiece(takenOver)
+			b.change(takenOver, revise.Change{Void: true})
+			require.Equal(t, void.Voided, send(takenOver))
+
+			stayed := stopped()
+			require.Equal(t, void.Voided, send(stayed))
+			require.Zero(t, b.current(stayed).Scan, "no later check would correct that result")
+
+			b.account.err = &carrier.AccountError{Fault: carrier.BadCredentials}
+			require.Equal(t, void.Voided, send(stopped()), "tracking is refused")
+			c = trackingHangs{b.account}
+			require.Equal(t, void.Voided, send(stopped()), "tracking hangs")
+			b.requireNothingHeld()
+		})
+	}
 }

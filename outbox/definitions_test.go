@@ -1,6 +1,7 @@
 package outbox
 
 import (
+	"strings"
 	"testing"
 	"uuid"
 
@@ -10,6 +11,7 @@ import (
 	"waybill/outbox/query"
 	"waybill/outbox/shippable"
 	"waybill/outbox/void"
+	"waybill/test/testdb"
 )
 
 var voidStates = []string{void.None, void.Requested, void.Voided, void.Refused, void.InDoubt}
@@ -36,6 +38,14 @@ func TestALiveLabelIsTheSameInSQL(t *testing.T) {
 			}
 		}
 	}
+}
+
+func TestTheTriggerRecordsStopsByTheCurrentRule(t *testing.T) {
+	t.Parallel()
+	b := setup(t, keyed)
+	stored := testdb.Value[string](t, b.db, `SELECT prosrc FROM pg_proc WHERE proname = 'must_stay'`)
+	require.Equal(t, strings.Fields("BEGIN RETURN "+shippable.MustStay("l")+"; END"), strings.Fields(stored),
+		"add a migration that replaces the body of the function must_stay with:\n%s", shippable.MustStay("l"))
 }
 
 func TestARequestableVoidIsTheSameInSQL(t *testing.T) {

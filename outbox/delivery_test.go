@@ -260,7 +260,7 @@ func TestDeliveryStatus(t *testing.T) {
 		b.history.add(kept.TrackingNo, carrier.EventInTransit)
 		b.after(oneDay)
 		require.Equal(t, 2, b.count(places))
-		b.must(b.box.Maintenance.EraseOrder(t.Context(), "", erased.Parcel.Order(), "ops", "asked"))
+		b.eraseOrder("", erased.Parcel.Order())
 		require.Equal(t, 1, b.count(places))
 
 		b.exec(archivetest.Backdate)

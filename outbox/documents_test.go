@@ -167,7 +167,7 @@ func TestRetention(t *testing.T) {
 		require.NoError(t, b.work(id))
 		before := b.accept(s)
 		for range 2 {
-			require.Equal(t, 1, b.must(b.box.Maintenance.EraseOrder(t.Context(), "shop", "#1", "ops", "request")))
+			require.Equal(t, 1, b.eraseOrder("shop", "#1"))
 		}
 		require.Zero(t, b.count(addresses))
 		require.Equal(t, 1, b.count(`SELECT count(*) FROM audit_log WHERE subject = 'shop #1'`))
@@ -177,4 +177,12 @@ func TestRetention(t *testing.T) {
 		s.Key = "another"
 		require.Equal(t, accept.ParcelLabelled, b.accept(withBody(s, "another")).Kind)
 	})
+}
+
+// eraseOrder returns the number of the order's intents.
+func (b *testBundle) eraseOrder(shop, order string) int {
+	b.t.Helper()
+	erasure, err := b.box.Maintenance.EraseOrder(b.t.Context(), shop, order, "ops", "request")
+	require.NoError(b.t, err)
+	return erasure.Intents
 }

@@ -2,6 +2,7 @@ package outbox
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -328,7 +329,7 @@ func TestManifestContents(t *testing.T) {
 		m.change(held, revise.Change{Held: new(true)})
 		m.change(voiding, revise.Change{Void: true})
 		m.markVoided(voided)
-		m.must(m.box.Maintenance.EraseOrder(t.Context(), "", erased.Parcel.Order(), "ada", "asked"))
+		m.eraseOrder("", erased.Parcel.Order())
 		done := m.finish(m.create(taken, held, voided, voiding, replaced, erased, foreign, express, reprint, reprint))
 		require.Equal(t, map[uuid.UUID]string{
 			taken.ID: "already_manifested", held.ID: "held", voided.ID: "voided", voiding.ID: "voiding", replaced.ID: "replaced",
@@ -701,6 +702,58 @@ func TestClosingAWholeAccount(t *testing.T) {
 		require.Zero(t, m.count(`SELECT count(*) FROM manifests`))
 	})
 
+	t.Run("NamesEveryStoppedLabelFirst", func(t *testing.T) {
+		t.Parallel()
+		m := setupManifests(t, whole)
+		good, held, replaced, cancelled, foreign := m.buy(), m.buy(), m.buy(), m.buy(), m.buy(byOther)
+		next := m.buy(func(s *accept.Submission) { s.Parcel, s.Parcel.LabelVersion = replaced.Parcel, 2 })
+		for _, l := range []query.Label{held, cancelled} {
+			m.change(l, revise.Change{Held: new(true)})
+		}
+		m.cancel(cancelled.IntentID)
+		m.exec(`UPDATE labels SET void_state = 'refused' WHERE label_id = $1`, cancelled.ID)
+		include := func(scope query.Scope, labels ...query.Label) (manifest.Manifest, map[uuid.UUID]string) {
+			r := manifest.Request{Key: uuid.New().String(), Carrier: "sim", ShipDate: m.date, IncludeStopped: idsOfLabels(labels...)}
+			made, _, err := m.manifests.Create(t.Context(), scope, r)
+			if err == nil {
+				return made, nil
+			}
+			requireRefusal(t, err, problem.ManifestBlocked)
+			refusal, _ := errors.AsType[*problem.Error](err)
+			actions := map[uuid.UUID]string{}
+			for _, l := range refusal.Document.StoppedLabels {
+				actions[l.LabelID] = l.Action
+			}
+			return made, actions
+		}
+		_, actions := include(ownScope)
+		require.Equal(t, map[uuid.UUID]string{held.ID: "release", replaced.ID: "void", cancelled.ID: "include"}, actions)
+		m.change(held, revise.Change{Held: new(false)})
+		_, actions = include(ownScope, cancelled)
+		require.Equal(t, map[uuid.UUID]string{replaced.ID: "void"}, actions)
+
+		m.change(foreign, revise.Change{Held: new(true)})
+		_, actions = include(ownScope, cancelled, replaced, foreign)
+		require.Equal(t, map[uuid.UUID]string{}, actions, "a caller neither sees nor includes another's label")
+		made, _ := include(allScope, cancelled, replaced, foreign)
+		m.step()
+		done := m.get(allScope, made.ID)
+		require.Equal(t, manifest.Created, done.State)
+		require.ElementsMatch(t, idsOfLabels(good, held, replaced, cancelled, foreign, next), done.Batches[0].LabelIDs)
+	})
+
+	t.Run("FailsIfAVoidIsRefusedMeanwhile", func(t *testing.T) {
+		t.Parallel()
+		m := setupManifests(t, whole)
+		m.buy()
+		l := m.buy()
+		m.cancel(l.IntentID)
+		made := m.create()
+		m.exec(`UPDATE labels SET void_state = 'refused' WHERE label_id = $1`, l.ID)
+		require.Equal(t, "labels_stopped", m.finish(made).Batches[0].Reason)
+		require.Empty(t, m.account.sent)
+	})
+
 	t.Run("WaitsForVoidsAndTakesLaterLabels", func(t *testing.T) {
 		t.Parallel()
 		m := setupManifests(t, whole)
@@ -766,9 +819,43 @@ func TestClosingAWholeAccount(t *testing.T) {
 		m.account.script = append(m.account.script, madeBut(func(*carrier.ManifestResult) { foreign = m.buy(byOther) }))
 		done := m.finish(m.create())
 		require.Equal(t, "restricted", done.Forms[0].DocumentState)
-		m.must(m.box.Maintenance.EraseOrder(t.Context(), "", foreign.Parcel.Order(), "ada", "asked"))
+		m.eraseOrder("", foreign.Parcel.Order())
+		m.endPickups()
 		require.Equal(t, "expired", m.get(allScope, done.ID).Forms[0].DocumentState)
 	})
+}
+
+// endPickups lets the time pass for which an erasure keeps forms.
+func (m *manifesting) endPickups() {
+	m.exec(`UPDATE manifest_forms SET erase_at = now() WHERE erase_at IS NOT NULL`)
+	require.NoError(m.t, m.box.Maintenance.EraseForms(m.t.Context()))
+}
+
+func TestAnErasureKeepsTheFormUntilItsPickup(t *testing.T) {
+	t.Parallel()
+	m := setupManifests(t, carrier.ManifestRules{})
+	erased := m.buy()
+	m.buy()
+	done := m.finish(m.create())
+	unlisted := m.buy()
+	erase := func(l query.Label) *time.Time {
+		erasure, err := m.box.Maintenance.EraseOrder(t.Context(), "", l.Parcel.Order(), "ada", "asked")
+		require.NoError(t, err)
+		return erasure.FormsKeptUntil
+	}
+	until := erase(erased)
+	day, err := time.Parse(time.DateOnly, m.date)
+	require.NoError(t, err)
+	require.WithinRange(t, *until, day.Add(36*time.Hour), day.Add(72*time.Hour), "the ship date ends last at UTC-12")
+	require.Equal(t, until, erase(erased), "a repeat")
+	require.Nil(t, erase(unlisted))
+	_, err = m.manifests.Document(t.Context(), ownScope, done.ID, 1)
+	require.NoError(t, err)
+
+	m.endPickups()
+	_, err = m.manifests.Document(t.Context(), ownScope, done.ID, 1)
+	requireRefusal(t, err, problem.DocumentExpired)
+	require.Nil(t, erase(erased))
 }
 
 func TestManifestFormsAreDeleted(t *testing.T) {
@@ -777,12 +864,16 @@ func TestManifestFormsAreDeleted(t *testing.T) {
 	inFlight, erased := m.buy(), m.buy()
 	m.buy()
 	erase := func(l query.Label) {
-		m.must(m.box.Maintenance.EraseOrder(t.Context(), "", l.Parcel.Order(), "ada", "asked"))
+		m.eraseOrder("", l.Parcel.Order())
 	}
 	m.account.script = append(m.account.script, madeBut(func(*carrier.ManifestResult) { erase(inFlight) }))
 	done := m.finish(m.create())
 	stored := func() int { return m.count(`SELECT count(*) FROM manifest_forms WHERE content IS NOT NULL`) }
+	require.NoError(t, m.box.Maintenance.EraseForms(t.Context()))
+	require.Equal(t, 3, stored(), "the driver has not come yet")
+	m.endPickups()
 	require.Equal(t, 2, stored())
+	m.exec(`UPDATE manifest_batches SET ship_date = ship_date - 10; UPDATE manifest_forms SET created_at = now() - interval '25 hours' WHERE form_no = 2`)
 	erase(erased)
 	_, err := m.manifests.Document(t.Context(), ownScope, done.ID, 2)
 	requireRefusal(t, err, problem.DocumentExpired)

@@ -158,7 +158,7 @@ func TestOpenCallAtARemovedAccountNeedsReview(t *testing.T) {
 			}
 			s.Parcel.LabelVersion++
 			require.NoError(t, b.box.Orders.MayOrder(t.Context(), accept.Submission{CallerID: s.CallerID, Parcel: s.Parcel}))
-			require.Equal(t, 1, b.must(b.box.Maintenance.EraseOrder(t.Context(), "", itoa(s.Parcel.OrderID), "ops", "test")))
+			require.Equal(t, 1, b.eraseOrder("", itoa(s.Parcel.OrderID)))
 		})
 	}
 }

@@ -191,7 +191,7 @@ func TestDocumentsAreKeptForTheReview(t *testing.T) {
 		t.Parallel()
 		b, s := setup(t, blind), submission()
 		require.NoError(t, settleWithoutKey(t.Context(), b.box, charged(b.wrongService(s, referenceOf(s)), b.carrier.Account())))
-		b.must(b.box.Maintenance.EraseOrder(t.Context(), s.Parcel.Shop, s.Parcel.Order(), "ops", "a request"))
+		b.eraseOrder(s.Parcel.Shop, s.Parcel.Order())
 		require.Zero(t, b.count(`SELECT count(*) FROM kept_documents`))
 	})
 }

@@ -165,7 +165,7 @@ func TestErasureRemovesTheMessageOfAWait(t *testing.T) {
 	t.Parallel()
 	for name, erase := range map[string]func(*testBundle, accept.Submission){
 		"Request": func(b *testBundle, s accept.Submission) {
-			b.must(b.box.Maintenance.EraseOrder(b.t.Context(), "", s.Parcel.Order(), "ops", "asked"))
+			b.eraseOrder("", s.Parcel.Order())
 		},
 		"Retention": func(b *testBundle, _ accept.Submission) {
 			b.must(b.box.Maintenance.ExpirePersonalData(b.t.Context(), time.Microsecond))

@@ -142,7 +142,7 @@ func (s *Sender) lease(ctx context.Context, id uuid.UUID, query string, args ...
 		)`+selectTaken,
 		append([]any{id, lease.Seconds()}, args...)...,
 	).Query(func(rows pgx.Rows) (err error) {
-		due, err = pgx.CollectRows(rows, scanDelivery)
+		due, err = pgx.CollectRows(rows, s.scanDelivery)
 		return err
 	})
 	if err := s.db.SendBatch(ctx, batch).Close(); err != nil {
@@ -158,7 +158,7 @@ var selectTaken = `
 		CASE WHEN NOT i.order_quoted THEN coalesce(i.order_id, i.order_text::bigint) END AS order_id,
 		CASE WHEN i.order_quoted THEN coalesce(i.order_text, i.order_id::text) ELSE '' END AS order_text,
 		CASE WHEN t.type IN ('intent.rejected', 'intent.failed') THEN coalesce(i.end_reason, '') ELSE '' END AS reason,
-		l.label_id, l.tracking_no, l.currency, coalesce(l.discarded, '') AS discarded, coalesce(l.warning, '') AS warning,
+		is_return(t.intent_id) AS return, l.label_id, l.service, l.tracking_no, l.currency, coalesce(l.discarded, '') AS discarded, coalesce(l.warning, '') AS warning,
 		CASE WHEN NOT l.cost_unknown THEN l.cost_cents END AS cost_cents,
 		l.cost_unknown IS TRUE AS cost_unknown, l.test_mode IS TRUE AS test,
 		CASE WHEN l.pieces > 1 THEN ARRAY(
@@ -173,7 +173,7 @@ var selectTaken = `
 		SELECT * FROM labels AS l WHERE l.intent_id = t.intent_id AND l.lost_no = 0 AND t.revision IS NOT NULL LIMIT 1
 	) AS l ON true`
 
-func scanDelivery(row pgx.CollectableRow) (delivery, error) {
+func (s *Sender) scanDelivery(row pgx.CollectableRow) (delivery, error) {
 	t, err := pgx.RowToStructByName[struct {
 		EventID           uuid.UUID
 		Failures          int
@@ -181,6 +181,9 @@ func scanDelivery(row pgx.CollectableRow) (delivery, error) {
 		OccurredAt        time.Time
 		Data
 	}](row)
+	if err == nil && t.LabelID != nil && s.cfg.TrackingURL != nil {
+		t.TrackingURL = s.cfg.TrackingURL(*t.Carrier, *t.Service, *t.TrackingNo)
+	}
 	event := Event{Type: t.Type, Timestamp: t.OccurredAt.UTC(), Data: t.Data}
 	return delivery{eventID: t.EventID, event: event, traceParent: t.TraceParent, failures: t.Failures}, err
 }

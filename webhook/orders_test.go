@@ -47,6 +47,22 @@ func TestUnknownPriceIsNotZero(t *testing.T) {
 	require.NotContains(t, string(r.all()[0].body), "cost_cents")
 }
 
+func TestEventSaysWhatAShippingEmailNeeds(t *testing.T) {
+	t.Parallel()
+	w, r := newWorld(t), newReceiver(t)
+	w.sender.cfg.TrackingURL = func(account, service, _ string) string { return "https://example.com/" + account + "/" + service }
+	endpoint, _ := w.endpoint(r.url)
+	w.buy()
+	w.ring(endpoint)
+	w.exec(`UPDATE label_intents SET request = request::jsonb || '{"return": true}' WHERE intent_id = $1`, w.buy().ID)
+	w.ring(endpoint)
+	outbound, inbound := string(r.all()[0].body), string(r.all()[1].body)
+	require.Contains(t, outbound, `"service":"ground"`)
+	require.Contains(t, outbound, `"tracking_url":"https://example.com/sim/ground"`)
+	require.NotContains(t, outbound, `"return"`)
+	require.Contains(t, inbound, `"return":true`)
+}
+
 func TestEventCarriesTheLabelsWarning(t *testing.T) {
 	t.Parallel()
 	w, r := newWorld(t), newReceiver(t)

@@ -34,6 +34,9 @@ type Config struct {
 	// Keyring decrypts signing secrets.
 	Keyring *Keyring
 
+	// TrackingURL returns the public tracking page of a label, or "". If it is nil, events have no such page.
+	TrackingURL func(account, service, trackingNo string) string
+
 	// Held reports whether nothing may be sent now, as [outbox.Outbox.Inert] does. Events then stay due.
 	Held func() bool
 

@@ -35,7 +35,7 @@ func TestSend(t *testing.T) {
 		require.Equal(t, byte(7), uuid.MustParse(got.id())[6]>>4, "the UUID's version")
 		require.Equal(t, fmt.Sprintf(
 			`{"type":"intent.purchased","timestamp":%q,"data":{"intent_id":%q,"order_id":1,"parcel_no":1,"label_version":1,`+
-				`"carrier":"sim","label_id":%q,"tracking_no":%q,"cost_cents":612,"currency":"USD","revision":1}}`,
+				`"carrier":"sim","label_id":%q,"service":"ground","tracking_no":%q,"cost_cents":612,"currency":"USD","revision":1}}`,
 			timestamp(t, got), i.ID, i.LabelID, "TRK"+i.Reference), string(got.body), "no more than this: no name, no address, no key")
 		w.ring(id)
 		require.Len(t, r.all(), 1, "what was delivered is not sent again")

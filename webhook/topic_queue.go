@@ -94,7 +94,7 @@ func (s *Sender) takeInOrder(ctx context.Context, id uuid.UUID, most int) (due [
 				RETURNING d.*
 			)`+selectTaken+` ORDER BY t.due_since, t.event_id`,
 			id, most, topicLease.Seconds(), min(most, topicRetries), fresh, retries)
-		due, err = pgx.CollectRows(rows, scanDelivery)
+		due, err = pgx.CollectRows(rows, s.scanDelivery)
 		return err
 	})
 	if err != nil {

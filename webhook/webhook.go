@@ -42,11 +42,18 @@ type Data struct {
 	LabelVersion *int32     `json:"label_version,omitzero"`
 	Carrier      *string    `json:"carrier,omitzero"`
 
+	// Return is true if the order is for a return label, which the customer's parcel does not travel with.
+	Return bool `json:"return,omitzero"`
+
 	// These fields are nil unless a label was bought.
 	LabelID    *uuid.UUID `json:"label_id,omitzero"`
+	Service    *string    `json:"service,omitzero"`
 	TrackingNo *string    `json:"tracking_no,omitzero"`
 	CostCents  *int64     `json:"cost_cents,omitzero"`
 	Currency   *string    `json:"currency,omitzero"`
+
+	// TrackingURL is the carrier's public page for TrackingNo, if one is known.
+	TrackingURL string `db:"-" json:"tracking_url,omitzero"`
 
 	// PieceTrackingNos is nil unless the label has several pieces. It is a pointer so that Data stays comparable.
 	PieceTrackingNos *[]string `json:"piece_tracking_nos,omitzero"`

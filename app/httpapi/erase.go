@@ -35,12 +35,12 @@ func (a *api) erase(w http.ResponseWriter, r *request) error {
 		return err
 	}
 	by := r.signature(body.Actor, body.Why)
-	n, err := a.core.Orders.Erase(r.Context(), body.Shop, body.OrderID.String(), by.Actor, by.Why)
+	erasure, err := a.core.Orders.Erase(r.Context(), body.Shop, body.OrderID.String(), by.Actor, by.Why)
 	switch {
 	case errors.Is(err, problem.ErrNotFound):
 		return problem.Refuse(problem.NotFound, "Order not found. Check order_id and shop.")
 	case err != nil:
 		return fmt.Errorf("erasing an order: %w", err)
 	}
-	return writeJSON(w, http.StatusOK, map[string]int{"intents": n})
+	return writeJSON(w, http.StatusOK, erasure)
 }

@@ -30,14 +30,22 @@ type manifestRequest struct {
 	ShipDate string   `json:"ship_date"`
 	LabelIDs []string `json:"label_ids"`
 
+	IncludeStopped []string `json:"include_stopped"`
+
 	strictjson.Unknown
 
-	ids []uuid.UUID
+	ids, stopped []uuid.UUID
 }
 
 func (r *manifestRequest) Validate(found *strictjson.Errors) {
 	if r.LabelIDs != nil {
 		r.ids = parseLabelIDs(found, r.LabelIDs, manifest.MaxLabelIDs)
+	}
+	for i, text := range r.IncludeStopped {
+		id, err := uuid.Parse(text)
+		if r.stopped = append(r.stopped, id); err != nil {
+			found.Add(fmt.Sprint("/include_stopped/", i), "must be the id of a label")
+		}
 	}
 }
 
@@ -137,7 +145,7 @@ func (a *api) createManifest(w http.ResponseWriter, r *request) error {
 		return err
 	}
 	m, replayed, err := manifests.Create(r.audited(), r.scope(),
-		manifest.Request{Key: key, Carrier: body.Carrier, ShipDate: body.ShipDate, LabelIDs: body.ids})
+		manifest.Request{Key: key, Carrier: body.Carrier, ShipDate: body.ShipDate, LabelIDs: body.ids, IncludeStopped: body.stopped})
 	if err != nil {
 		return err
 	}

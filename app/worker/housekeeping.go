@@ -99,6 +99,7 @@ func (w *worker) housekeeping(ctx context.Context) *sync.WaitGroup {
 	every("move documents", sweepEvery, drain(o.Documents.Files.Move))
 	start("delete objects", pace{every: sweepEvery, backoff: storageBackoff}, drain(o.Documents.Files.DeleteObjects))
 	every("find orphaned objects", time.Hour, drain(o.Documents.Files.FindOrphans))
+	every("erase forms", time.Minute, o.Maintenance.EraseForms)
 	expire := func(name string, days int, task func(context.Context, time.Duration) (int, error)) {
 		if days > 0 {
 			every(name, time.Minute, drain(func(ctx context.Context) (int, error) {

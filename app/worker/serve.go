@@ -22,6 +22,7 @@ import (
 	"waybill/internal/service"
 	"waybill/internal/tracing/otlp"
 	"waybill/migrations"
+	"waybill/order"
 	"waybill/order/fleet"
 	"waybill/outbox"
 	"waybill/outbox/machine"
@@ -178,6 +179,10 @@ func (w *worker) open(ctx context.Context, carriers *catalog.Catalog, getenv fun
 		Logger:   w.logger.Named("webhook"),
 		Registry: w.registry,
 		Now:      w.now,
+
+		TrackingURL: func(account, service, trackingNo string) string {
+			return order.TrackingURL(carriers, account, service, trackingNo)
+		},
 	})
 	w.river, err = w.newRiver()
 	return err

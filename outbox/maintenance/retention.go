@@ -148,11 +148,19 @@ func (s *Service) ExpirePersonalData(ctx context.Context, keep time.Duration) (n
 	return n, err
 }
 
-// EraseOrder removes the addresses, notes and documents of all parcels of an order, writes an audit record, and returns the
-// number of intents. Replays, duplicate detection and reconciliation keep working. It is safe to repeat.
-func (s *Service) EraseOrder(ctx context.Context, shop, orderID, actor, reason string) (int, error) {
+// Erasure is the result of erasing an order.
+type Erasure struct {
+	Intents int `json:"intents"`
+
+	// FormsKeptUntil is set if a manifest's form lists the order and its driver may still need it. The form is deleted at that time.
+	FormsKeptUntil *time.Time `json:"forms_kept_until,omitzero"`
+}
+
+// EraseOrder removes the addresses, notes and documents of all parcels of an order, and writes an audit record. Replays, duplicate
+// detection and reconciliation keep working. It is safe to repeat.
+func (s *Service) EraseOrder(ctx context.Context, shop, orderID, actor, reason string) (result Erasure, _ error) {
 	if actor, reason = carrier.Sanitise(actor), carrier.Sanitise(reason); actor == "" || reason == "" {
-		return 0, errors.New("an erasure requires an actor and a reason")
+		return result, errors.New("an erasure requires an actor and a reason")
 	}
 	order := query.Parcel{}.WithOrder(shop, orderID, false)
 	var ids []uuid.UUID
@@ -172,13 +180,33 @@ func (s *Service) EraseOrder(ctx context.Context, shop, orderID, actor, reason s
 		case !ready:
 			return ErrUnresolved
 		}
-		if changed, err := erase(ctx, tx, ids); err != nil || !changed {
+		changed, err := erase(ctx, tx, ids)
+		if err != nil {
+			return err
+		}
+		err = tx.QueryRow(ctx, `SELECT max(erase_at) AT TIME ZONE 'UTC' FROM manifest_forms WHERE `+formAwaitsErasure+` AND erased_intents && $1`, ids).
+			Scan(&result.FormsKeptUntil)
+		if err != nil || !changed {
 			return err
 		}
 		_, err = tx.Exec(ctx, audit.Insert+`VALUES ($1, $2, $3, $4)`, actor, audit.EraseOrder, strings.TrimSpace(order.Shop+" "+order.Order()), reason)
 		return err
 	})
-	return len(ids), err
+	result.Intents = len(ids)
+	return result, err
+}
+
+// formAwaitsErasure is the predicate of the index of the forms that list an erased order.
+const formAwaitsErasure = `erase_at IS NOT NULL AND document_state <> 'expired'`
+
+// EraseForms deletes the manifests' forms that an erasure has kept until after their pickup.
+func (s *Service) EraseForms(ctx context.Context) error {
+	return s.txn.InPlainTx(ctx, func(ctx context.Context, tx pgx.Tx) error {
+		_, err := tx.Exec(ctx, `
+			UPDATE manifest_forms SET document_state = 'expired', content = NULL
+			WHERE ctid = ANY (ARRAY(SELECT ctid FROM manifest_forms WHERE `+formAwaitsErasure+` AND erase_at <= now() FOR UPDATE SKIP LOCKED))`)
+		return err
+	})
 }
 
 // erase removes addresses, free text and documents. Setting erased_at runs the SQL function erase_order, which clears all other tables.

@@ -46,6 +46,7 @@ type creation struct {
 	key       string
 	hash      []byte
 	selection selection
+	accepted  []uuid.UUID
 
 	// stored is the manifest that has the key, and storedHash is the fingerprint of its request.
 	stored     uuid.UUID
@@ -70,6 +71,7 @@ func (c *creation) run(ctx context.Context, r Request) error {
 		if c.selection, err = c.selectLabels(ctx, c.scope, r); err != nil {
 			return err
 		}
+		c.accepted = c.selection.accept(r.IncludeStopped)
 		if err := c.txn.InTx(context.WithoutCancel(ctx), "manifest_create", c.store); err != nil {
 			return fmt.Errorf("creating a manifest: %w", err)
 		}
@@ -154,8 +156,8 @@ func (c *creation) refuseSecondClose(ctx context.Context, tx pgx.Tx, p plan) err
 
 func (c *creation) insert(ctx context.Context, tx pgx.Tx, p plan) error {
 	batch := &pgx.Batch{}
-	batch.Queue(`INSERT INTO manifests (manifest_id, caller_id, idem_key, request_hash, truncated) VALUES ($1, $2, $3, $4, $5)`,
-		c.id, c.scope.CallerID, c.key, c.hash, p.truncated)
+	batch.Queue(`INSERT INTO manifests (manifest_id, caller_id, idem_key, request_hash, truncated, accepted_labels) VALUES ($1, $2, $3, $4, $5, $6)`,
+		c.id, c.scope.CallerID, c.key, c.hash, p.truncated, c.accepted)
 	queueEntries(batch, c.id, nil, p.leftOff)
 	var sends []jobs.SendManifest
 	total := 0

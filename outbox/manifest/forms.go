@@ -81,14 +81,11 @@ func (s *formSet) queueInsert(batch *pgx.Batch, b *batch) {
 	batch.Queue(`UPDATE manifest_labels SET left_off = $2 WHERE batch_id = $1 AND left_off IS NULL AND form_no IS NULL`, b.id, offOmitted)
 	// An erasure that came while the call was in flight found no form to delete.
 	batch.Queue(`
-		UPDATE manifest_forms SET document_state = 'expired', content = NULL
-		WHERE batch_id = $1 AND EXISTS (
-			SELECT FROM manifest_labels AS ml
-			WHERE ml.batch_id = $1 AND ml.left_off IS NULL AND (
-				SELECT i.erased_at IS NOT NULL FROM label_intents AS i
-				WHERE i.intent_id = (SELECT l.intent_id FROM labels AS l WHERE l.label_id = ml.label_id)
-			)
-		)`, b.id)
+		SELECT erase_forms(ARRAY[$1::uuid], i.intent_id)
+		FROM manifest_labels AS ml, LATERAL (
+			SELECT intent_id, erased_at FROM label_intents WHERE intent_id = (SELECT l.intent_id FROM labels AS l WHERE l.label_id = ml.label_id) LIMIT 1
+		) AS i
+		WHERE ml.batch_id = $1 AND ml.left_off IS NULL AND i.erased_at IS NOT NULL`, b.id)
 }
 
 // queueDocuments adds the documents that the batch's stored forms lack.

@@ -5,6 +5,7 @@ import (
 	"crypto/sha256"
 	"encoding/json/v2"
 	"fmt"
+	"slices"
 	"time"
 	"uuid"
 
@@ -32,6 +33,9 @@ type label struct {
 	erased       bool
 	obstacles    shippable.Obstacles
 
+	// accepted is true if the request lets the close of a whole account take the label although it is stopped.
+	accepted bool
+
 	// batchID is the batch that the label is on, or uuid.Nil.
 	batchID uuid.UUID
 
@@ -57,8 +61,6 @@ type group struct {
 
 // leftOff returns why the label must not be sent with a batch, or "". batchID is uuid.Nil for a new batch.
 func (l *label) leftOff(batchID uuid.UUID) string {
-	// A carrier that closes the whole account takes every live label, whatever we would prefer.
-	listed := l.group == nil || !l.group.rules.WholeAccount
 	switch {
 	case l.batchID != uuid.Nil() && l.batchID != batchID:
 		return offManifested
@@ -72,19 +74,28 @@ func (l *label) leftOff(batchID uuid.UUID) string {
 		return offOtherAccount
 	case l.group == nil:
 		return offNotEligible
-	case l.obstacles.Has(shippable.Voiding) && (listed || l.voidState != void.InDoubt):
-		return offVoiding
-	case l.obstacles.Has(shippable.Held):
-		return offHeld
-	case l.obstacles.Has(shippable.Discarded) && (listed || l.parcels[0].TrackingNo == ""):
-		return offDiscarded
-	case !listed || len(l.obstacles) == 0:
+	case len(l.obstacles) == 0, l.accepted && l.closedAnyway():
 		return ""
-	case l.obstacles[0] == shippable.Cancelled: // The released reasons also cover the newer obstacles.
+	case l.obstacles.Has(shippable.Voiding):
+		return offVoiding
+	case l.obstacles[0] == shippable.Held:
+		return offHeld
+	case l.obstacles[0] == shippable.Discarded, l.obstacles[0] == shippable.Cancelled: // The released reasons also cover the newer obstacles.
 		return offDiscarded
 	default:
 		return offReplaced
 	}
+}
+
+// closedAnyway reports whether the carrier would take the label even if it is stopped, because it closes the whole account. A void that
+// is in progress may still remove the label, and one without a tracking number does not exist at the carrier.
+func (l *label) closedAnyway() bool {
+	return l.group != nil && l.group.rules.WholeAccount && l.voidState != void.Requested && l.parcels[0].TrackingNo != ""
+}
+
+// blocksClose reports whether the label is stopped and cannot be left off, although nobody has accepted that.
+func (l *label) blocksClose(batchID uuid.UUID) bool {
+	return l.closedAnyway() && slices.Contains([]string{offVoiding, offHeld, offDiscarded, offReplaced}, l.leftOff(batchID))
 }
 
 // readTimeout bounds one query for labels.

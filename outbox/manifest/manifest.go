@@ -83,6 +83,7 @@ const (
 	reasonRejected  = "rejected"
 	reasonDeadline  = "deadline_passed"
 	reasonHeld      = "labels_held"
+	reasonStopped   = "labels_stopped"
 	reasonVoidsOpen = "voids_unfinished"
 	reasonNoLabels  = "no_labels"
 	reasonGivenUp   = "given_up"
@@ -101,6 +102,7 @@ var details = map[string]string{
 	reasonRejected:       "The carrier rejected the request. Correct the cause and create a new manifest.",
 	reasonDeadline:       "The carrier rejected the request, and its deadline for this ship date has passed. " + scanEachParcel,
 	reasonHeld:           "A label is on hold, and the carrier closes every live label of the day. Release or void it, then create a new manifest.",
+	reasonStopped:        "A label that must not ship was not voided, and the carrier closes every live label of the day. Create a new manifest, which names it first.",
 	reasonVoidsOpen:      "A requested void kept failing for about 15 minutes. Create a new manifest when the voids have finished.",
 	reasonNoLabels:       "All of its labels were left off.",
 	reasonGivenUp:        "The carrier did not take the request in about 12 hours of attempts. Create a new manifest.",

@@ -6,8 +6,11 @@ import (
 	"strings"
 	"uuid"
 
+	"waybill/internal/columns"
 	"waybill/outbox/problem"
 	"waybill/outbox/query"
+	"waybill/outbox/shippable"
+	"waybill/outbox/void"
 )
 
 // MaxLabels is the number of listed labels that one manifest takes.
@@ -39,7 +42,21 @@ type selection struct {
 }
 
 func (s selection) asked(l *label) bool {
-	return s.scope.Includes(l.caller) && (s.named == nil || s.named[l.id])
+	return s.scope.Includes(l.caller) && (s.named == nil || s.named[l.id] || l.accepted)
+}
+
+// accept lets a close take those of the listed labels that are in scope, and returns them.
+func (s selection) accept(ids []uuid.UUID) (accepted []uuid.UUID) {
+	listed := make(map[uuid.UUID]bool, len(ids))
+	for _, id := range ids {
+		listed[id] = true
+	}
+	for _, l := range s.labels {
+		if l.accepted = listed[l.id] && s.scope.Includes(l.caller) && l.blocksClose(uuid.Nil()); l.accepted {
+			accepted = append(accepted, l.id)
+		}
+	}
+	return accepted
 }
 
 // plan divides the labels into batches, or refuses to close a whole account.
@@ -79,28 +96,63 @@ func (s selection) plan() (plan, *problem.Error) {
 	return p, nil
 }
 
-// mayClose refuses to close a whole account if that would take a held label, or one that was not named.
+// mayClose refuses to close a whole account if that would take a stopped label, or one that was not named.
 func (s selection) mayClose(members []*label) *problem.Error {
-	var held, unnamed []*label
+	var stopped, unnamed []*label
 	for _, l := range members {
-		switch reason := l.leftOff(uuid.Nil()); {
-		case reason == offHeld:
-			held = append(held, l)
-		case reason == "" && s.named != nil && !s.asked(l):
+		switch {
+		case l.blocksClose(uuid.Nil()):
+			stopped = append(stopped, l)
+		case l.leftOff(uuid.Nil()) == "" && s.named != nil && !s.asked(l):
 			unnamed = append(unnamed, l)
 		}
 	}
 	closes := "This carrier closes every live label of the account that ships on " + members[0].shipDate
 	switch {
-	case len(held) > 0:
-		refusal := problem.Refuse(problem.ManifestBlocked, fmt.Sprintf("%s, and these are on hold: %s. Release or void them first.", closes, s.describe(held)))
-		refusal.Held = labelIDs(held)
-		return refusal
+	case len(stopped) > 0:
+		return s.refuseStopped(closes, stopped)
 	case len(unnamed) > 0:
 		return problem.Refuse(problem.ManifestBlocked, fmt.Sprintf("%s, including: %s. Send carrier and ship_date instead of label_ids.", closes, s.describe(unnamed)))
 	default:
 		return nil
 	}
+}
+
+func (s selection) refuseStopped(closes string, stopped []*label) *problem.Error {
+	detail := fmt.Sprintf("%s, and these must not ship: %s. Take the action that stopped_labels gives for each, or list it in include_stopped and keep its parcel back.",
+		closes, s.describe(stopped))
+	own := slices.DeleteFunc(slices.Clone(stopped), func(l *label) bool { return !s.scope.Includes(l.caller) })
+	if len(own) < len(stopped) {
+		detail += " Only an operator can include another caller's labels, by closing the day in the console or with callers=all."
+	}
+	refusal := problem.Refuse(problem.ManifestBlocked, detail)
+	for _, l := range own {
+		refusal.Document.StoppedLabels = append(refusal.Document.StoppedLabels, problem.StoppedLabel{
+			LabelID: l.id, TrackingNo: l.parcels[0].TrackingNo, Action: l.action(),
+			DoNotShip: columns.Values(l.obstacles, func(o *shippable.Obstacle) string { return string(*o) }),
+		})
+	}
+	return refusal
+}
+
+// The actions that remove a stopped label from the way of a close.
+const (
+	ActionRelease = "release" // Only a hold stops it.
+	ActionWait    = "wait"    // Its replacement is being bought.
+	ActionVoid    = "void"
+	ActionInclude = "include" // The carrier has refused or not confirmed its void.
+)
+
+func (l *label) action() string {
+	switch {
+	case l.obstacles[0] == shippable.Held:
+		return ActionRelease
+	case l.obstacles[0] == shippable.BeingReplaced:
+		return ActionWait
+	case l.voidState == void.None:
+		return ActionVoid
+	}
+	return ActionInclude
 }
 
 // maxDescribed is the number of label ids that a refusal lists.

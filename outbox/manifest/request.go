@@ -28,6 +28,9 @@ type Request struct {
 	// ShipDate is YYYY-MM-DD.
 	Carrier, ShipDate string
 	LabelIDs          []uuid.UUID
+
+	// IncludeStopped lists stopped labels that the close of a whole account may take. It is not part of the request's identity.
+	IncludeStopped []uuid.UUID
 }
 
 // fingerprint ignores the order of the labels, and which of its names the account is given.

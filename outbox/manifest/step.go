@@ -39,6 +39,9 @@ type batch struct {
 	now, createdAt, dueAt        time.Time
 	firstCalledAt, lastCallUntil time.Time
 
+	// accepted lists the stopped labels that a close of the whole account may take.
+	accepted []uuid.UUID
+
 	// lostSince is set if a restore may have lost a call for the batch's labels.
 	lostSince time.Time
 }
@@ -93,10 +96,11 @@ func (b *batch) count(c conclusion) conclusion {
 func (b *batch) review(labels []*label) ([]*label, conclusion) {
 	var send []*label
 	var entries []entry
-	var held, voiding, voidFailed bool
+	var held, stopped, voiding, voidFailed bool
 	for _, l := range labels {
+		l.accepted = len(l.obstacles) > 0 && slices.Contains(b.accepted, l.id)
 		reason := l.leftOff(b.id)
-		held, voiding = held || reason == offHeld, voiding || reason == offVoiding
+		held, stopped, voiding = held || reason == offHeld, stopped || l.blocksClose(b.id), voiding || reason == offVoiding
 		voidFailed = voidFailed || reason == offVoiding && l.voidFailures > 0
 		if reason == "" {
 			send = append(send, l)
@@ -110,6 +114,8 @@ func (b *batch) review(labels []*label) ([]*label, conclusion) {
 		return nil, conclusion{state: Failed, reason: reasonNoLabels, entries: entries}
 	case b.wholeAccount && held:
 		return nil, conclusion{state: Failed, reason: reasonHeld, entries: entries}
+	case stopped:
+		return nil, conclusion{state: Failed, reason: reasonStopped, entries: entries}
 	case b.wholeAccount && voidFailed && VoidWaits.Spent(b.voidWaits+1):
 		return nil, conclusion{state: Failed, reason: reasonVoidsOpen, entries: entries}
 	case b.wholeAccount && voiding:

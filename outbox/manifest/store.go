@@ -52,6 +52,7 @@ func selectBatch(b *batch) (sql string, selected columns.List) {
 		columns.Read("greatest(b.next_at, CASE WHEN b.lease_token <> $2 THEN b.locked_until END)", &b.dueAt),
 		columns.Read("b.first_called_at", columns.ZeroIfNull(&b.firstCalledAt)),
 		columns.Read("b.last_call_until", columns.ZeroIfNull(&b.lastCallUntil)),
+		columns.Read("m.accepted_labels", &b.accepted),
 		columns.Read("(SELECT min(r.lost_since) FROM recoveries AS r WHERE r.began_at > coalesce(b.last_call_until, b.created_at - interval '2 days'))", columns.ZeroIfNull(&b.lostSince)),
 	}
 	return `

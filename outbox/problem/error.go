@@ -3,7 +3,6 @@ package problem
 import (
 	"errors"
 	"time"
-	"uuid"
 )
 
 // Any operation of the outbox may return these errors.
@@ -22,9 +21,6 @@ type Error struct {
 
 	// RetryAfter is how long the caller should wait before a retry. It is zero if, and only if, the error is final.
 	RetryAfter time.Duration
-
-	// Held lists the labels whose holds are the reason for the refusal. It is for the console, and is never sent to a caller.
-	Held []uuid.UUID
 
 	// Cause is logged, and never sent to the caller.
 	Cause error

@@ -108,7 +108,7 @@ var explanations = map[Code]Explanation{
 			"If all are `pending`, the response has `Retry-After`.",
 	},
 	ManifestBlocked: {
-		"This carrier closes all of a day's labels at once, and the request conflicts with that: a label is on hold, " +
+		"This carrier closes all of a day's labels at once, and the request conflicts with that: a label in `stopped_labels` must not ship, " +
 			"`label_ids` omits a label, or another manifest for the day is pending. Nothing was stored.",
 		"Unless the response has `Retry-After`, fix the cause that `detail` names. Then send the request again. The idempotency key is still unused.",
 	},

@@ -6,6 +6,7 @@ package problem
 import (
 	"encoding/json/v2"
 	"fmt"
+	"uuid"
 
 	"waybill/carrier"
 )
@@ -34,6 +35,8 @@ type Document struct {
 
 	Unprintable []Unprintable `json:"unprintable,omitzero"`
 
+	StoppedLabels []StoppedLabel `json:"stopped_labels,omitzero"`
+
 	// DocURL links to the explanation of Code. New leaves it empty, because the saved response to an order
 	// must keep the bytes that earlier releases gave it.
 	DocURL string `json:"doc_url,omitzero"`
@@ -45,6 +48,14 @@ type Unprintable struct {
 	ID     string `json:"id"`
 	Reason string `json:"reason"`
 	Detail string `json:"detail"`
+}
+
+// StoppedLabel is a label that must not ship, and that a carrier would put on a manifest nevertheless.
+type StoppedLabel struct {
+	LabelID    uuid.UUID `json:"label_id"`
+	TrackingNo string    `json:"tracking_no"`
+	DoNotShip  []string  `json:"do_not_ship"`
+	Action     string    `json:"action"`
 }
 
 // New starts the document of a code, with the status and title the code always has.

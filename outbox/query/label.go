@@ -47,6 +47,9 @@ type Label struct {
 	// Pieces lists the tracking numbers of a multi-piece label. The first is TrackingNo.
 	Pieces TrackingList
 
+	// SavedAsReturn is true if the saved response says that the label is a return. Those of releases up to 0.8.0 do not.
+	SavedAsReturn bool
+
 	// Delivery is the carrier's estimate at the time of the purchase. Neither it nor any later field is part of the
 	// saved response, which must be rebuilt byte for byte as any release saved it.
 	Delivery carrier.Delivery
@@ -118,6 +121,7 @@ type labelBody struct {
 	Discarded    machine.EndReason `json:"discarded,omitzero"`
 	Warning      string            `json:"warning,omitzero"`
 	Pieces       []pieceBody       `json:"pieces,omitempty"`
+	Return       bool              `json:"return,omitzero"`
 
 	Changeable *changeable `json:",embed"`
 }
@@ -145,7 +149,6 @@ type changeable struct {
 	Metadata     jsontext.Value `json:"metadata,omitzero"`
 
 	HeldByOperator    bool      `json:"held_by_operator,omitzero"`
-	Return            bool      `json:"return,omitzero"`
 	ReplacedBy        uuid.UUID `json:"replaced_by,omitzero"`
 	DoNotShip         []string  `json:"do_not_ship,omitempty"`
 	NeedsConfirmation []string  `json:"needs_confirmation,omitempty"`
@@ -175,6 +178,7 @@ func (l *Label) body() labelBody {
 		Discarded:    l.Discarded,
 		Warning:      l.Warning,
 		Pieces:       l.pieceBodies(),
+		Return:       l.SavedAsReturn,
 		Currency:     l.Currency,
 		LabelFormat:  l.Format,
 		Document:     "/v1/labels/" + l.ID.String() + "/document",
@@ -192,6 +196,7 @@ func (l *Label) EncodeCurrent() []byte {
 	for i := range min(len(urls), len(body.Pieces)) {
 		body.Pieces[i].TrackingURL = urls[i]
 	}
+	body.Return = l.SavedAsReturn || l.Standing.Return
 	body.Changeable = &changeable{
 		Status:          shippable.Status(l.VoidState, l.Discarded != ""),
 		VoidState:       l.VoidState,
@@ -212,7 +217,6 @@ func (l *Label) EncodeCurrent() []byte {
 		Metadata:        l.Metadata.JSON(),
 
 		HeldByOperator:    l.Standing.HeldByOperator,
-		Return:            l.Standing.Return,
 		ReplacedBy:        l.Standing.ReplacedBy,
 		DoNotShip:         strings.Fields(l.Standing.Obstacles),
 		NeedsConfirmation: strings.Fields(l.Standing.Confirmations),
@@ -260,6 +264,7 @@ func LabelColumns(l *Label) columns.List {
 		columns.Read("coalesce(l.discarded, '')", &l.Discarded),
 		columns.Read("coalesce(l.warning, '')", &l.Warning),
 		columns.Read(piecesColumn, &l.Pieces),
+		columns.Read("coalesce(l.saved_as_return, false)", &l.SavedAsReturn),
 	}
 }
 

@@ -18,6 +18,7 @@
 // Design decisions:
 //
 //   - Whether a label may ship is derived on each read, because a stored flag would have to change on every version of a parcel at once.
+//   - The past cannot be derived, so label_changes records when each stop began and ended. See [StoppedAt].
 //   - A void is not a cancellation. A caller may ship a label that it could not refund, and cancelled_by tells programs not to order the
 //     next version. A refused void therefore only keeps the label out of waves.
 //   - An operator's cancellation stops earlier labels without voiding them. Without tracking, Waybill cannot know whether an earlier
@@ -96,12 +97,13 @@ func Stopped(l string) string {
 // ConfirmationsOf returns SQL for the reasons why a label without obstacles needs a supervisor's confirmation. Each names a stop
 // that has ended without a supervisor's action:
 //
-//	earlier_held    It replaces a label that was on hold, and has not inherited that hold.
-//	later_voided    A later label had replaced it.
-//	void_refused    Someone had asked for its void.
-//	hold_released   An operator had put it on hold, and its caller has released it.
+//	earlier_held        It replaces a label that was on hold, and has not inherited that hold.
+//	later_voided        A later label had replaced it.
+//	replacement_failed  A later version was to replace it, but has ended without a label.
+//	void_refused        Someone had asked for its void.
+//	hold_released       An operator had put it on hold, and its caller has released it.
 //
-// A confirmation covers the holds of all earlier versions, and the later labels and the void that existed at the time.
+// A confirmation covers the holds of all earlier versions, and the later versions and the void that existed at the time.
 func ConfirmationsOf(l string) string { return overVersions(l, confirmations(l)) }
 
 func confirmations(l string) string {
@@ -110,6 +112,7 @@ func confirmations(l string) string {
 			AND max(v.label_version) FILTER (WHERE NOT v.later AND (v.held OR (SELECT hold_released FROM labels WHERE label_id = v.label_id)))
 			>= coalesce(max(v.label_version) FILTER (WHERE NOT v.later AND v.confirmed), 0) THEN 'earlier_held' END,
 		CASE WHEN bool_or(v.later AND v.state = 'withdrawn' AND v.label_version > coalesce(%[1]s.confirmed_version, 0)) THEN 'later_voided' END,
+		CASE WHEN bool_or(v.later AND v.state = 'failed' AND v.label_version > coalesce(%[1]s.confirmed_version, 0)) THEN 'replacement_failed' END,
 		CASE WHEN %[3]s AND NOT %[4]s THEN 'void_refused' END,
 		CASE WHEN %[1]s.hold_released THEN 'hold_released' END
 	], NULL) END`, l, obstacles(l), unconfirmedRefusal(l), VoidIsAutomatic(l))
@@ -134,7 +137,7 @@ func JoinsWave(l string) string {
 // Confirm returns the assignments with which an UPDATE confirms a label. The revision covers the label's own stops, but not other versions.
 func Confirm(l string) string {
 	return `revision = revision + (hold_released OR ` + unconfirmedRefusal(l) + `)::integer, hold_released = false, confirmed_void = void_requested_at,
-		confirmed_version = ` + overVersions(l, `greatest(`+l+`.label_version, max(v.label_version) FILTER (WHERE v.state = 'withdrawn'))`)
+		confirmed_version = ` + overVersions(l, `greatest(`+l+`.label_version, max(v.label_version) FILTER (WHERE v.state IN ('withdrawn', 'failed')))`)
 }
 
 // ShipDate is SQL for the ship date of a label l with intent i, as YYYY-MM-DD. Manifests group labels by this date.

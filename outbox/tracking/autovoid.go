@@ -72,7 +72,7 @@ func (t *Tracker) voidUnused(ctx context.Context, tx pgx.Tx, a Account, labelIDs
 	return err
 }
 
-// Guard returns what a voider needs to check an automatic void again before it sends it.
+// Guard returns what a voider needs to check a label before it sends its void. The tracker may have accounts whose tracking is off.
 func Guard(t *Tracker) void.Guard { return guard{t} }
 
 type guard struct{ *Tracker }
@@ -99,8 +99,8 @@ func (g guard) Obstacle(ctx context.Context, tx pgx.Tx, account string, labelID 
 // Recheck tracks every piece of a label at once. A repeated void may use only the routine share of the budget,
 // because repeats go on for days while the carrier cannot void.
 func (g guard) Recheck(ctx context.Context, account string, labelID uuid.UUID, repeat bool, deadline time.Time) (void.Obstacle, error) {
-	a, tracks := g.accounts[account]
-	if !tracks {
+	a := g.accounts[account]
+	if a.DailyRequests <= 0 {
 		return void.TurnedOff, nil
 	}
 	size, limit := a.Carrier.TrackingRules().BatchSize, a.DailyRequests

@@ -105,6 +105,9 @@ func later(a, b uuid.UUID) uuid.UUID {
 	return b
 }
 
+// shipsAt is SQL for the later of the purchase of a label l, with intent i, and the start of its ship date d.ship_date.
+const shipsAt = `greatest(l.bought_at, d.ship_date::timestamp AT TIME ZONE ` + query.TimeZone + `)`
+
 // newLabel is a label that is not tracked yet.
 type newLabel struct {
 	dates
@@ -137,7 +140,7 @@ func (a Account) discover(ctx context.Context, tx pgx.Tx, after, before uuid.UUI
 		columns.Read("d.ship_date", &l.shipDate),
 		columns.Read("l.bought_at", &l.boughtAt),
 		columns.Read("l.voided_at", columns.ZeroIfNull(&l.voidedAt)),
-		columns.Read("greatest(l.bought_at, d.ship_date::timestamp AT TIME ZONE "+query.TimeZone+")", &l.shipsAt),
+		columns.Read(shipsAt, &l.shipsAt),
 		columns.Read(soldAt, &sold),
 		columns.Read("lt.label_id IS NOT NULL", &tracked),
 		// An erased order no longer says whether it was for a return.

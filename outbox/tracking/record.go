@@ -96,40 +96,9 @@ func (t *Tracker) record(ctx context.Context, a Account, checks []check, fresh [
 		if err := tx.QueryRow(ctx, `UPDATE tracking_accounts SET failures = 0 WHERE carrier = $1 RETURNING now()`, a.id()).Scan(&now); err != nil {
 			return err
 		}
-		stored, erased, err := lockKnown(ctx, tx, checks)
+		unused, err := t.merge(ctx, tx, a, checks, fresh, now)
 		if err != nil {
 			return err
-		}
-		var intents, unused []uuid.UUID
-		var types []events.Type
-		var outcomes []outcome
-		rest := fresh
-		for _, c := range checks {
-			before, exists := stored[c.id]
-			r := a.judge(c, before, rest[:c.to-c.from], now)
-			if rest = rest[c.to-c.from:]; !exists {
-				continue // The label has been archived.
-			}
-			if erased[c.intentID] {
-				r.histories.erase()
-			}
-			outcomes = append(outcomes, outcome{c, r})
-			for _, event := range r.events(before) {
-				if !c.discarded {
-					intents, types = append(intents, c.intentID), append(types, event)
-				}
-			}
-			if r.void {
-				unused = append(unused, c.id)
-			}
-		}
-		if err := storeResults(ctx, tx, outcomes); err != nil {
-			return err
-		}
-		if len(intents) > 0 {
-			if err := events.Publish(ctx, tx, t.river, intents, types); err != nil {
-				return err
-			}
 		}
 		if err := t.voidUnused(ctx, tx, a, unused); err != nil {
 			return err
@@ -142,6 +111,40 @@ func (t *Tracker) record(ctx context.Context, a Account, checks []check, fresh [
 		return false, fmt.Errorf("recording the tracking results of account %s: %w", a.id(), err)
 	}
 	return more, nil
+}
+
+// merge stores the results with their events, and returns the labels whose automatic void is due.
+func (t *Tracker) merge(ctx context.Context, tx pgx.Tx, a Account, checks []check, fresh []carrier.History, now time.Time) (unused []uuid.UUID, _ error) {
+	stored, erased, err := lockKnown(ctx, tx, checks)
+	if err != nil {
+		return nil, err
+	}
+	var intents []uuid.UUID
+	var types []events.Type
+	var outcomes []outcome
+	for _, c := range checks {
+		before, exists := stored[c.id]
+		r := a.judge(c, before, fresh[:c.to-c.from], now)
+		if fresh = fresh[c.to-c.from:]; !exists {
+			continue // The label has been archived.
+		}
+		if erased[c.intentID] {
+			r.histories.erase()
+		}
+		outcomes = append(outcomes, outcome{c, r})
+		for _, event := range r.events(before) {
+			if !c.discarded {
+				intents, types = append(intents, c.intentID), append(types, event)
+			}
+		}
+		if r.void {
+			unused = append(unused, c.id)
+		}
+	}
+	if err := storeResults(ctx, tx, outcomes); err != nil || len(intents) == 0 {
+		return unused, err
+	}
+	return unused, events.Publish(ctx, tx, t.river, intents, types)
 }
 
 // lockKnown locks the checks' rows, and returns them by label. It then reads which intents are erased: an erasure that

@@ -61,13 +61,17 @@ func (o Obstacle) Lasting() bool {
 	return o != "" && o != Paused && o != Recovering && o != NoBudget && o != Unconfirmed
 }
 
-// Guard supplies the evidence that an automatic void needs before each send.
+// Guard supplies the evidence that an automatic or implied void needs before each send.
 type Guard interface {
 	// Obstacle reads what is stored about a label and its account.
 	Obstacle(ctx context.Context, tx pgx.Tx, account string, labelID uuid.UUID) (Obstacle, error)
 
 	// Recheck tracks the label before the deadline, and stores the result. It returns an obstacle only if it got no result.
 	Recheck(ctx context.Context, account string, labelID uuid.UUID, repeat bool, deadline time.Time) (Obstacle, error)
+
+	// LookForScan tracks the label before the deadline if its carrier can, even with tracking off, and stores a scan that it
+	// finds. A failure of the carrier is not an error.
+	LookForScan(ctx context.Context, account string, labelID uuid.UUID, deadline time.Time) error
 }
 
 // errChanged means that the void has been decided or taken over since it was loaded.

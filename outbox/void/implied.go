@@ -12,13 +12,13 @@ import (
 	"waybill/outbox/events"
 )
 
-// isScanned is SQL that is true if the carrier has scanned a label l. byCancellation is true while the label waits for a void
-// that only its order's cancellation has asked for. That void is not sent if the label is scanned first.
+// isScanned is SQL that is true if the carrier has scanned a label l. implied is true while the label waits for a void that nobody
+// has asked for deliberately: it follows from a cancellation or from void_previous. That void is not sent if the label is scanned first.
 const (
-	isScanned      = `(SELECT state = 'scanned' FROM label_tracking WHERE label_id = l.label_id) IS TRUE`
-	byCancellation = `(l.void_state = 'requested' AND EXISTS (
+	isScanned = `(SELECT state = 'scanned' FROM label_tracking WHERE label_id = l.label_id) IS TRUE`
+	implied   = `(l.void_state = 'requested' AND (l.void_requested_at IS NOT DISTINCT FROM l.replaced_at OR EXISTS (
 		SELECT FROM carrier_calls AS c WHERE c.intent_id = l.intent_id AND c.outcome = 'cancel_requested' AND c.recorded_at = l.void_requested_at OFFSET 0
-	))`
+	)))`
 )
 
 // Spared is SQL that is true if the refusal of a label l comes from [Spare]. The code alone could be a carrier's.
@@ -26,7 +26,7 @@ const Spared = `(l.void_state = 'refused' AND l.void_code = '` + string(Scanned)
 	SELECT FROM carrier_calls AS c WHERE c.intent_id = l.intent_id AND c.outcome = 'void_withdrawn' AND c.recorded_at >= l.void_requested_at OFFSET 0
 ))`
 
-// Spare ends the cancellation of a parcel that has already left, without asking the carrier. The void counts as refused, because
+// Spare ends the implied void of a parcel that has already left, without asking the carrier. The void counts as refused, because
 // callers wait for that state or its event. The transaction must have locked the label.
 func Spare(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx], labelID, intentID uuid.UUID) error {
 	if _, err := tx.Exec(ctx, `
@@ -43,14 +43,16 @@ func Spare(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx], labelID
 	return events.Publish(ctx, tx, client, []uuid.UUID{intentID}, []events.Type{events.VoidRefused})
 }
 
-// spareIfScanned tracks a cancelled order's label once more, because its parcel may have left since the last check. If that
-// gives no result, the void is sent, because the caller has asked for it.
+// spareIfScanned tracks a label before its implied void, because the parcel may have left. If that gives no result, the void is sent,
+// because the caller wants the label withdrawn.
 func (v *Voider) spareIfScanned(ctx context.Context, p *pending, deadline time.Time) (spared bool, err error) {
 	if !p.unlessScanned {
 		return false, nil
 	}
-	if _, err := v.guard.Recheck(ctx, p.carrier, p.labelID, p.sentBefore, deadline); err != nil {
-		return false, err
+	if !p.scanned {
+		if err := v.guard.LookForScan(ctx, p.carrier, p.labelID, deadline); err != nil {
+			return false, err
+		}
 	}
 	err = v.store.txn.ByKey().QueryRow(ctx, `SELECT `+isScanned+` FROM labels AS l WHERE label_id = $1`, p.labelID).Scan(&spared)
 	if err != nil || !spared {

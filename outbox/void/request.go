@@ -24,12 +24,12 @@ func RequestUnheld(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx],
 	return err
 }
 
-// TakeOver makes a label's automatic void an ordinary one. A deliberate request also takes over the void of a cancellation, and is
-// sent whatever tracking shows.
+// TakeOver makes a label's automatic void an ordinary one. A deliberate request also takes over the void of a cancellation or of
+// void_previous, and is sent whatever tracking shows.
 func TakeOver(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx], labelID uuid.UUID, deliberate bool) error {
 	condition := Automatic
 	if deliberate {
-		condition = `(` + Automatic + ` OR ` + byCancellation + `)`
+		condition = `(` + Automatic + ` OR ` + implied + `)`
 	}
 	_, err := request(ctx, tx, client, []uuid.UUID{labelID}, condition, "")
 	return err

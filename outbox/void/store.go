@@ -42,7 +42,7 @@ type pending struct {
 	sentBefore    bool // The timeline has an earlier attempt, or a restore may have lost one.
 
 	scanned       bool // Tracking has shown that the carrier has the parcel.
-	unlessScanned bool // Only a cancellation has asked for it, and the label is tracked.
+	unlessScanned bool // Only a cancellation or void_previous has asked for it.
 	automatic     bool // Only tracking has asked for it.
 	reached       bool // An earlier attempt of an automatic void may have reached the carrier.
 }
@@ -77,7 +77,7 @@ func (s store) load(ctx context.Context, labelID uuid.UUID) (*pending, error) {
 		columns.Read("l.void_requested_at > "+labelid.LatestSale+" + make_interval(secs => $2)", &p.requestedLate),
 		columns.Read("coalesce(l.void_sends > 0, false) OR "+attempted+" OR "+restored, &p.sentBefore),
 		columns.Read("coalesce(l.void_sends > 0, "+attempted+") OR "+restored, &p.reached),
-		columns.Read("EXISTS (SELECT FROM label_tracking WHERE label_id = l.label_id OFFSET 0) AND "+byCancellation, &p.unlessScanned),
+		columns.Read(implied, &p.unlessScanned),
 		columns.Read(isScanned, &p.scanned),
 		columns.Read("(SELECT count(*) FROM carrier_calls WHERE intent_id = l.intent_id AND kind = 'void' AND outcome = 'refused')", &refusals),
 		columns.Read(Automatic, &p.automatic),

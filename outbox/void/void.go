@@ -69,7 +69,7 @@ func (r *Reprints) Queue(batch *pgx.Batch) {
 	batch.Queue(`
 		WITH replaced AS (
 			UPDATE labels AS l
-			SET replaced_at = CASE WHEN l.void_state IN ('none', 'refused') THEN now() ELSE coalesce(l.replaced_at, now()) END,
+			SET replaced_at = CASE WHEN before.asked OR l.void_state IN ('none', 'refused') THEN now() ELSE coalesce(l.replaced_at, now()) END,
 				revision = l.revision + before.asked::integer,
 				void_state = CASE WHEN before.asked THEN 'requested' ELSE l.void_state END,
 				void_requested_at = CASE WHEN before.asked THEN now() ELSE l.void_requested_at END,

@@ -8,6 +8,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"unicode/utf8"
 
 	"github.com/jackc/pgx/v5"
 
@@ -63,6 +64,7 @@ const (
 	RenameAccount Action = "account.rename" // The subject is the account's id.
 	ChangeAccount Action = "account.change" // The subject is the account's id.
 	EraseOrder    Action = "order.erase"    // The subject is the shop and the order's id.
+	ExportOrders  Action = "order.export"   // The subject is the number of orders.
 )
 
 // Insert begins a statement that adds entries. It is for code that cannot call [Record], because it writes the
@@ -103,12 +105,16 @@ var ErrNoActor = errors.New("actor must name who makes the change")
 const MaxReason = 300
 
 // ErrReason is the refusal of [CheckReason].
-var ErrReason = fmt.Errorf("give a reason of at most %d bytes", MaxReason)
+var ErrReason = errors.New("give a reason")
 
 // CheckReason refuses a reason that is missing, or that would not be stored whole.
 func CheckReason(why string) error {
-	if why == "" || len(why) > MaxReason {
+	switch {
+	case strings.TrimSpace(why) == "":
 		return ErrReason
+	case len(why) > MaxReason:
+		excess := utf8.RuneCountInString(why) - utf8.RuneCountInString(strings.ToValidUTF8(why[:MaxReason], ""))
+		return fmt.Errorf("%w that is at least %s shorter", ErrReason, Count(int64(excess), "character"))
 	}
 	return nil
 }

@@ -48,6 +48,7 @@ func queueLabels(batch *pgx.Batch, results []Result) {
 		columns.Of("forms_due", "boolean", func(r *Result) bool { return fetch.FormsDue(r.Conclusion.Label) }),
 		columns.Of("test_mode", "boolean", func(r *Result) bool { return r.Conclusion.Label.Test }),
 		columns.Of("billed_on_use", "boolean", func(r *Result) bool { return r.Order.Shipment.BilledOnUse() }),
+		columns.Of("saved_as_return", "boolean", func(r *Result) bool { return r.Order.Shipment.Return }),
 		columns.Of("discarded", "text", func(r *Result) *string { return nullText(string(r.Conclusion.Discarded())) }),
 		columns.Of("lost_no", "smallint", func(r *Result) int { return r.Conclusion.LostNo }),
 		columns.Of("warning", "text", func(r *Result) string { return carrier.Sanitise(r.Conclusion.Label.Warning) }),

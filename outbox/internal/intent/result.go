@@ -173,10 +173,12 @@ func (r *Result) label() *query.Label {
 		CallerID:    r.Lease.Key.Caller,
 		CostUnknown: bought.CostUnknown,
 		Test:        bought.Test,
-		Discarded:   r.Conclusion.Discarded(),
-		Warning:     carrier.Sanitise(bought.Warning),
-		Pieces:      query.ListTracking(bought),
-		BoughtAt:    query.DBTime(r.BoughtAt),
+
+		SavedAsReturn: r.Order.Shipment.Return,
+		Discarded:     r.Conclusion.Discarded(),
+		Warning:       carrier.Sanitise(bought.Warning),
+		Pieces:        query.ListTracking(bought),
+		BoughtAt:      query.DBTime(r.BoughtAt),
 	}
 }
 

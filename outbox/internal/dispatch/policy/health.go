@@ -70,6 +70,9 @@ type Breaker struct {
 	Unclear []OrderID `json:"unclear_orders,omitempty"`
 }
 
+// recoveredAfter is how long after its last failure an account that has nothing waiting is reported as recovering.
+const recoveredAfter = 5 * time.Minute
+
 // Health derives the state of the account's circuit breaker.
 func (a *Account) Health(now time.Time) Health {
 	switch cause := a.tripCause(now); {
@@ -79,6 +82,8 @@ func (a *Account) Health(now time.Time) Health {
 		return Health{State: Recovering, Cause: cause}
 	case a.RefusedServices(now) != "":
 		return Health{State: ServiceRefused, Cause: "the carrier refuses the account for " + a.RefusedServices(now)}
+	case len(a.Waiting) == 0 && now.Sub(a.LastFailure) > recoveredAfter && now.Sub(a.Aside.LastFailure) > recoveredAfter && len(a.Unclear) < several:
+		return Health{State: Healthy} // The account is still cautious, but that delays no order.
 	case len(a.Aside.Kinds) > 0 && !a.Aside.LastFailure.IsZero():
 		return Health{State: Recovering, Cause: "it sells, except for " + a.Aside.describe()}
 	case a.Draining, a.Degraded(now):
