@@ -17,6 +17,7 @@ import (
 	"waybill/internal/service"
 	"waybill/order"
 	"waybill/order/records"
+	"waybill/order/wave"
 	"waybill/outbox/problem"
 	"waybill/storage/audit"
 )
@@ -45,6 +46,7 @@ type Config struct {
 	Orders   *order.Service
 	Keys     *caller.Keys
 	Carriers *catalog.Catalog
+	Fetches  *wave.Fetches
 
 	// CallerRate is the number of writes per second that one caller may send.
 	CallerRate float64

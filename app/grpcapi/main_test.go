@@ -31,6 +31,7 @@ import (
 	"waybill/internal/service"
 	"waybill/order"
 	"waybill/order/records"
+	"waybill/order/wave"
 	"waybill/outbox"
 	"waybill/test"
 	"waybill/test/testdb"
@@ -82,7 +83,7 @@ func setup(t *testing.T, changes ...func(*apicore.Core)) *rig {
 	stopping, r.stop = context.WithCancel(t.Context())
 	r.core = apicore.New(stopping, apicore.Config{
 		Outbox: records.ReadOnly(box), Keys: caller.New(r.db, func() time.Time { return started }), Carriers: carriers, CallerRate: 1e6, MaxWaiting: 1000,
-		Ready: service.NewReadiness(r.db.Ping, time.Now), Registry: registry, Logger: logger, Now: time.Now,
+		Ready: service.NewReadiness(r.db.Ping, time.Now), Registry: registry, Logger: logger, Now: time.Now, Fetches: wave.NewFetches(r.db, logger),
 		Orders: &order.Service{Outbox: box, Carriers: carriers, Logger: logger, Now: time.Now},
 	})
 	r.core.BodyTimeout = testTimeout

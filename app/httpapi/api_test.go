@@ -30,6 +30,7 @@ import (
 	"waybill/order/printing"
 	"waybill/order/records"
 	"waybill/order/settlement"
+	"waybill/order/wave"
 	"waybill/outbox"
 	"waybill/outbox/machine"
 	"waybill/outbox/problem"
@@ -113,6 +114,7 @@ func setupOutbox(t *testing.T, cfg outbox.Config, change ...func(*api)) *testBun
 			Outbox:     records.ReadOnly(box),
 			Keys:       caller.New(b.pool, func() time.Time { return started }), // Cached keys never expire.
 			Carriers:   carriers,
+			Fetches:    wave.NewFetches(b.pool, logger),
 			Orders:     &order.Service{Outbox: box, Carriers: carriers, Logger: logger, Now: time.Now},
 			CallerRate: 1e6,
 			MaxWaiting: 1000,

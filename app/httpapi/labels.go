@@ -29,9 +29,18 @@ func (a *api) label(w http.ResponseWriter, r *request, id uuid.UUID) error {
 	return nil
 }
 
+// download returns the document of a piece. A HEAD request gets no document, so it does not count as a fetch.
+func (a *api) download(r *request, id uuid.UUID, piece int) (carrier.Document, error) {
+	if r.Method == http.MethodHead {
+		doc, _, err := a.outbox.Documents.Label(r.Context(), r.caller.ID, id, piece)
+		return doc, err
+	}
+	return a.core.Download(r.Context(), r.caller.ID, id, piece)
+}
+
 // document is GET /v1/labels/{label_id}/document: the bytes to print.
 func (a *api) document(w http.ResponseWriter, r *request, id uuid.UUID) error {
-	found, err := a.core.Download(r.Context(), r.caller.ID, id, 1)
+	found, err := a.download(r, id, 1)
 	if err != nil {
 		return fmt.Errorf("reading the document of label %s: %w", id, err)
 	}

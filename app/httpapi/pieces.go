@@ -10,7 +10,7 @@ import (
 // pieceDocument is GET /v1/labels/{label_id}/pieces/{piece_no}/document.
 func (a *api) pieceDocument(w http.ResponseWriter, r *request, id uuid.UUID) error {
 	piece, _ := strconv.Atoi(r.PathValue("piece_no")) // No piece has the number 0.
-	found, err := a.core.Download(r.Context(), r.caller.ID, id, piece)
+	found, err := a.download(r, id, piece)
 	if err != nil {
 		return fmt.Errorf("reading piece %d of label %s: %w", piece, id, err)
 	}

@@ -57,7 +57,7 @@ func (r *printRequest) Validate(found *strictjson.Errors) {
 	}
 }
 
-// printLabels is POST /v1/prints. It changes nothing, and prints either all labels or none.
+// printLabels is POST /v1/prints. It prints either all labels or none, and is safe to repeat.
 func (a *api) printLabels(w http.ResponseWriter, r *request) error {
 	var body printRequest
 	if err := a.readChange(w, r, &body); err != nil {
@@ -72,6 +72,7 @@ func (a *api) printLabels(w http.ResponseWriter, r *request) error {
 		if len(result.Problems) > 0 {
 			return notPrintable(result.Problems)
 		}
+		a.core.Fetches.Add(result.Pieces...)
 		writeDocument(w, "wave", result.Document)
 		return nil
 	})

@@ -49,6 +49,9 @@ type file struct {
 	name   string
 	isForm bool
 
+	// piece is 0 unless the file is the label of a box.
+	piece int
+
 	// extraCopies is how often the file is printed again after the first time.
 	extraCopies int
 
@@ -104,7 +107,10 @@ func (p *Printer) load(ctx context.Context, r Request) ([]*label, error) {
 	}
 	for id, l := range byLabelID {
 		l.arrange(stored[id])
-		l.files = slices.DeleteFunc(l.files, func(f file) bool { return r.OnlyForms && !f.isForm })
+		only := r.Only[l.id]
+		l.files = slices.DeleteFunc(l.files, func(f file) bool {
+			return r.OnlyForms && !f.isForm || only != nil && f.piece > 0 && !slices.Contains(only, f.piece)
+		})
 		l.checkFiles(r.Format)
 	}
 	return labels, nil
@@ -167,7 +173,7 @@ func (l *label) arrange(stored []document.File) {
 		i := slices.IndexFunc(stored, func(f document.File) bool { return f.No == document.PieceFile(piece) })
 		switch {
 		case i >= 0:
-			l.files = append(l.files, file{name: name, Document: carrier.Document{Format: stored[i].Format, Content: stored[i].Content}})
+			l.files = append(l.files, file{name: name, piece: piece, Document: carrier.Document{Format: stored[i].Format, Content: stored[i].Content}})
 		case l.DocumentState == "due":
 			l.refuse(Pending, "%s is still being fetched from the carrier.", name)
 		case l.DocumentState == "stored" && piece == 1:

@@ -1,7 +1,7 @@
 // Package printing joins the documents of many labels into one PDF or one ZPL stream.
 //
 // It only reads, so a request is safe to repeat. A label that cannot be printed is always reported, and a
-// label is never printed without all its pieces and requested forms.
+// label is never printed without all its requested pieces and forms.
 package printing
 
 import (
@@ -70,6 +70,9 @@ type Request struct {
 	// IDs are ids of labels, or of the intents that bought them.
 	IDs []uuid.UUID
 
+	// Only limits a label to the listed pieces, by its entry in IDs. Any other label is printed whole.
+	Only map[uuid.UUID][]int
+
 	// Format is PDF or ZPL. A PDF can include PNG labels.
 	Format carrier.Format
 
@@ -87,10 +90,19 @@ func (r Request) validate() error {
 	return nil
 }
 
+// Piece is the label of one box. No counts from 1.
+type Piece struct {
+	LabelID uuid.UUID
+	No      int
+}
+
 // Result is the outcome of a request.
 type Result struct {
 	// Document has no content if there are problems.
 	Document carrier.Document
+
+	// Pieces lists the boxes whose labels the document has, in its order.
+	Pieces []Piece
 
 	// Problems lists the labels that cannot be printed, in the order of the request.
 	Problems []Problem
@@ -168,8 +180,16 @@ func (p *Printer) print(ctx context.Context, r Request) (Result, error) {
 			result.Problems = append(result.Problems, Problem{Index: i, ID: l.id, Reason: l.reason, Detail: l.detail})
 		}
 	}
-	if len(result.Problems) == 0 {
-		result.Document = carrier.Document{Format: r.Format, Content: content}
+	if len(result.Problems) > 0 {
+		return result, nil
+	}
+	result.Document = carrier.Document{Format: r.Format, Content: content}
+	for _, l := range labels {
+		for _, f := range l.files {
+			if f.piece > 0 {
+				result.Pieces = append(result.Pieces, Piece{*l.LabelID, f.piece})
+			}
+		}
 	}
 	return result, nil
 }

@@ -87,12 +87,16 @@ func TestPrintsInTheOrderAsked(t *testing.T) {
 	b := printingtest.Label(t, f.db, []carrier.Document{zpl("b1"), zpl("b2"), zpl("b3")}, carrier.Form{Kind: carrier.CustomsForm, Document: zpl("form")})
 	c := f.label(zpl("c"))
 	f.exec(`UPDATE labels SET held = true, void_state = 'refused' WHERE label_id = $1`, a)
+	pieces := []Piece{{c, 1}, {b, 1}, {b, 2}, {b, 3}, {a, 1}}
 	require.NoError(t, f.db.QueryRow(t.Context(), `SELECT intent_id FROM labels WHERE label_id = $1`, c).Scan(&c))
 
 	r := Request{IDs: []uuid.UUID{c, b, a}, Format: carrier.ZPL}
 	require.Equal(t, Result{
-		Document: carrier.Document{Format: carrier.ZPL, Content: []byte(wave("c", "b1", "b2", "b3", "a"))},
+		Document: carrier.Document{Format: carrier.ZPL, Content: []byte(wave("c", "b1", "b2", "b3", "a"))}, Pieces: pieces,
 	}, f.run(r))
+	part := f.run(Request{IDs: []uuid.UUID{b, a}, Only: map[uuid.UUID][]int{b: {2, 3}}, Format: carrier.ZPL})
+	require.Equal(t, wave("b2", "b3", "a"), string(part.Document.Content))
+	require.Equal(t, pieces[2:], part.Pieces)
 	r.Forms = true
 	require.Equal(t, wave("c", "b1", "b2", "b3", "form", "a"), string(f.run(r).Document.Content))
 }

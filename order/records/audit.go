@@ -5,6 +5,10 @@ import (
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/jackc/pgx/v5"
+
+	"waybill/storage/audit"
 )
 
 // Decision is an entry of the audit log.
@@ -61,4 +65,11 @@ func (s Store) Decisions(ctx context.Context, actor, cursor string) (Page[Decisi
 		) END, '')
 		FROM (`+strings.Join(parts, " UNION ALL ")+`) AS d`+newest, at, seq, actor, PageSize+1)
 	return paginate(items, func(d Decision) string { return formatCursor(d.At, strconv.Itoa(d.Seq)) }), err
+}
+
+// AuditExport records that orders are exported, because an export has their recipients.
+func (s Store) AuditExport(ctx context.Context, orders int) error {
+	return pgx.BeginFunc(ctx, s.DB, func(tx pgx.Tx) error {
+		return audit.Record(ctx, tx, audit.ExportOrders, audit.Count(int64(orders), "order"), "")
+	})
 }

@@ -11,7 +11,7 @@ import (
 // Change is an event of a parcel that the outbox's timeline lacks, or has without its reason.
 type Change struct {
 	At time.Time
-	// Kind is cancel, void, replace, hold, release, print, pull, departure or manifest.
+	// Kind is cancel, void, replace, hold, release, print, fetch, pull, departure or manifest.
 	// A void without an actor was requested by Waybill or the next version.
 	Kind          string
 	Actor, Reason string
@@ -44,7 +44,10 @@ func (s Store) Changes(ctx context.Context, id uuid.UUID) ([]Change, error) {
 		LEFT JOIN LATERAL (SELECT * FROM label_prints WHERE label_id = l.label_id LIMIT 1) AS p ON true
 		LEFT JOIN LATERAL (SELECT * FROM manifest_labels WHERE label_id = l.label_id AND left_off IS NULL LIMIT 1) AS m ON true
 		LEFT JOIN LATERAL (SELECT created_at FROM manifest_forms WHERE manifest_id = m.manifest_id AND form_no = m.form_no LIMIT 1) AS f ON true,
-			LATERAL (VALUES (p.printed_at, 'print', p.printed_by), (p.pulled_at, 'pull', ''), (f.created_at, 'manifest', '')) AS h (at, kind, actor)
+			LATERAL (VALUES
+				(p.printed_at, 'print', p.printed_by), ((SELECT min(fetched_at) FROM piece_fetches WHERE label_id = l.label_id), 'fetch', ''),
+				(p.pulled_at, 'pull', ''), (f.created_at, 'manifest', '')
+			) AS h (at, kind, actor)
 		WHERE l.intent_id = $1 AND h.at IS NOT NULL
 		ORDER BY 1, 2`, id)
 	return pgx.CollectRows(rows, pgx.RowToStructByPos[Change])

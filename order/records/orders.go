@@ -46,13 +46,19 @@ type Parcel struct {
 	Delivery string
 	Scanned  bool
 
-	// Left is true if the carrier has scanned the parcel although it is stopped. Acknowledged is true once a supervisor has seen that.
+	// Left is true if the carrier has scanned the parcel while it was stopped. Acknowledged is true once a supervisor has seen that.
 	Left, Acknowledged bool
 
 	// Wave is 0 if the label is in no wave. PrintedAt and PrintedBy describe its first print in the console.
 	Wave      int64
 	PrintedAt *time.Time
 	PrintedBy string
+
+	// Unprinted lists the pieces that are still to print although PrintedAt is set, for example after a paper jam.
+	Unprinted []int
+
+	// FetchedAt is when an application first fetched a piece of the label through the API.
+	FetchedAt *time.Time
 
 	// ZPL is true if the label is for a thermal printer, and cannot be part of a PDF.
 	ZPL bool
@@ -74,8 +80,11 @@ type Parcel struct {
 	Customer carrier.Address `db:"-"`
 }
 
-// Printed reports whether printing the label would be a reprint.
-func (p Parcel) Printed() bool { return p.PrintedAt != nil || p.Scanned }
+// PrintedHere reports whether the console has printed a piece of the label that a jam has not destroyed.
+func (p Parcel) PrintedHere() bool { return p.PrintedAt != nil && len(p.Unprinted) < p.Pieces }
+
+// Printed reports whether printing the whole label may be a reprint.
+func (p Parcel) Printed() bool { return p.PrintedHere() || p.FetchedAt != nil || p.Scanned }
 
 // ValidVersions returns the earlier and the later versions of p whose labels nobody has voided, among the parcels of its order.
 func (p Parcel) ValidVersions(order []Parcel) (earlier, later []Parcel) {
@@ -126,6 +135,8 @@ func (s Store) Load(ctx context.Context, ids []uuid.UUID, personal bool) ([]Parc
 			coalesce(scan.status, '') AS delivery, scan.state IS NOT NULL AS scanned,
 			scan.state IS NOT NULL AND `+leftSQL+` AS "left", p.acknowledged_at IS NOT NULL AS acknowledged,
 			coalesce(p.wave_no, 0) AS wave, p.printed_at, coalesce(p.printed_by, '') AS printed_by, coalesce(p.position, 0) AS position,
+			ARRAY(SELECT piece_no FROM piece_prints WHERE label_id = l.label_id AND printed_at IS NULL ORDER BY piece_no) AS unprinted,
+			(SELECT min(fetched_at) FROM piece_fetches WHERE label_id = l.label_id) AS fetched_at,
 			(l.label_format = 'zpl') IS TRUE AS zpl, `+cautionsSQL+` AS cautions, (l.held AND l.held_by_operator) IS TRUE AS held_by_operator,
 			CASE WHEN scan.state IS NULL THEN `+shippable.ConfirmationsOf("l")+` END AS confirmations,
 			ARRAY(SELECT v.intent_id FROM `+shippable.Versions("i")+` WHERE v.state = 'live') AS live_versions, is_return(i.intent_id) AS return,

@@ -41,6 +41,5 @@ var cautionsSQL = `(
 		CASE WHEN bool_or(NOT v.later AND (
 			SELECT ` + leftAfterReplacement + ` FROM labels AS l JOIN label_tracking AS lt USING (label_id) WHERE l.label_id = v.label_id
 		)) THEN 'earlier_left' END,
-		CASE WHEN bool_or(v.later AND v.state = 'failed') THEN 'later_failed' END,
 		CASE WHEN bool_or(v.later AND v.state = 'cancelled') THEN 'later_cancelled' END
 	], NULL) FROM ` + shippable.Versions("l") + `)`

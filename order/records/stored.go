@@ -28,6 +28,7 @@ const markedIntents = `SELECT DISTINCT coalesce((SELECT intent_id FROM labels WH
 // unusual is true of every intent i in a stored view. It saves testing each view whenever an ordinary label is printed or scanned.
 var unusual = `(i.end_reason IS NOT NULL OR i.label_version > 1 OR ` + shippable.CancelledBy("i") + ` IS NOT NULL OR ` + labelIs(`(
 	held OR hold_released OR void_state <> 'none' OR replaced_at IS NOT NULL
+	OR EXISTS (SELECT FROM label_changes WHERE label_id = l.label_id AND must_stay OFFSET 0)
 	OR (SELECT unused OR stalled OR status IN ('exception', 'returned') FROM label_tracking WHERE label_id = l.label_id))`) + `)`
 
 // memberships selects the stored views that an intent i is in, and its expiry in each. The status is computed only once.
@@ -43,7 +44,7 @@ func memberships() string {
 
 // catchUp brings a stored view up to date for the orders since a time.
 func (s Store) catchUp(ctx context.Context, v View, since time.Time) error {
-	if views[v].expiry != never || v == OnHold { // An upgrade gives all orders in these views a recent mark.
+	if views[v].expiry != never || v == OnHold || v == Left { // An upgrade gives all orders in these views a recent mark.
 		if err := s.DB.QueryRow(ctx, `SELECT `+recentStart).Scan(&since); err != nil {
 			return err
 		}

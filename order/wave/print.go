@@ -5,11 +5,13 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 	"uuid"
 
 	"github.com/jackc/pgx/v5"
 
 	"waybill/carrier"
+	"waybill/internal/columns"
 	"waybill/order/printing"
 	"waybill/order/records"
 	"waybill/storage/audit"
@@ -26,8 +28,9 @@ type Job struct {
 	// OnlyForms prints the forms without their labels, and records nothing.
 	OnlyForms bool
 
-	// Wave is true if nobody chose the labels one by one. A parcel whose status would keep it out of a new wave is then refused.
-	Wave bool
+	// Wave is true for a download of a wave. It takes only the pieces that are still to print and may leave. Unless Fetched is
+	// true, it also leaves out those that an application has fetched.
+	Wave, Fetched bool
 
 	// Reprint is true if the actor has been told that labels were printed before. Warned is true if the actor has been
 	// shown the parcels' [records.Parcel.Cautions].
@@ -36,6 +39,9 @@ type Job struct {
 
 // RefusalError means that nothing was printed or recorded.
 type RefusalError struct {
+	// Intents are those of the job that had something to print.
+	Intents []uuid.UUID
+
 	// Problems holds the reason for each intent that cannot be printed.
 	Problems map[uuid.UUID]string
 
@@ -47,25 +53,27 @@ func (*RefusalError) Error() string {
 	return "some labels cannot be printed, were printed before, or need a check"
 }
 
-// Print joins the labels, records them as printed, and then passes the document to deliver. If the delivery fails,
+// Print joins the labels, records their pieces as printed, and then passes the document to deliver. If the delivery fails,
 // the next attempt counts as a reprint, because part of the document may have arrived.
 func (s Service) Print(ctx context.Context, j Job, deliver func(carrier.Document)) error {
 	request := printing.Request{AllCallers: true, IDs: j.Intents, Format: j.Format, Forms: j.Forms || j.OnlyForms, OnlyForms: j.OnlyForms}
-	return s.Printer.Print(ctx, request, func(result printing.Result) error {
-		parcels, err := records.Store{DB: s.DB}.Load(ctx, j.Intents, false)
-		if err != nil {
+	if j.Wave {
+		if err := s.narrow(ctx, j, &request); err != nil {
 			return err
 		}
-		refusal, err := s.findProblems(ctx, j, result.Problems)
+		j.Intents = request.IDs
+	}
+	return s.Printer.Print(ctx, request, func(result printing.Result) error {
+		parcels, err := records.Store{DB: s.DB}.Load(ctx, j.Intents, false)
 		switch {
 		case err != nil:
 			return err
-		case len(refusal.Problems) > 0, !j.Warned && slices.ContainsFunc(parcels, func(p records.Parcel) bool { return len(p.Cautions) > 0 }):
-			return refusal
+		case len(result.Problems) > 0, !j.Warned && slices.ContainsFunc(parcels, func(p records.Parcel) bool { return len(p.Cautions) > 0 }):
+			return refuse(j, result.Problems)
 		case len(parcels) < len(j.Intents): // The printer also takes the ids of labels, which would not be recorded.
 			return fmt.Errorf("%w: select orders from the list", printing.ErrInvalid)
 		case !j.OnlyForms:
-			if err := s.Record(ctx, j); err != nil {
+			if err := s.Record(ctx, j, result.Pieces...); err != nil {
 				return err
 			}
 		}
@@ -74,14 +82,28 @@ func (s Service) Print(ctx context.Context, j Job, deliver func(carrier.Document
 	})
 }
 
-// findProblems adds the rules of waves to the printer's problems.
-func (s Service) findProblems(ctx context.Context, j Job, unprintable []printing.Problem) (*RefusalError, error) {
-	refusal := &RefusalError{Problems: make(map[uuid.UUID]string)}
-	rows, _ := s.DB.Query(ctx, `SELECT intent_id FROM labels AS l WHERE $1 AND intent_id = ANY ($2) AND lost_no = 0 AND NOT (`+mayLeave+`)`, j.Wave, j.Intents)
-	leftOut, err := pgx.CollectRows(rows, pgx.RowTo[uuid.UUID])
-	for _, id := range leftOut {
-		refusal.Problems[id] = "A wave leaves out a parcel that is stopped, has left or needs confirmation. Release or confirm the label to print it from this wave."
+// narrow limits the request for a wave's download to the pieces that it takes.
+func (s Service) narrow(ctx context.Context, j Job, request *printing.Request) error {
+	all, err := s.Pieces(ctx, j.Intents)
+	if err != nil {
+		return err
 	}
+	if !j.OnlyForms {
+		all = all.Unprinted()
+	}
+	taken, _ := all.Divide(j.Fetched || j.OnlyForms)
+	if len(taken) == 0 {
+		return ErrNothingLeft
+	}
+	request.IDs, request.Only = taken.Intents(), map[uuid.UUID][]int{}
+	for _, p := range taken {
+		request.Only[p.IntentID] = append(request.Only[p.IntentID], p.No)
+	}
+	return nil
+}
+
+func refuse(j Job, unprintable []printing.Problem) *RefusalError {
+	refusal := &RefusalError{Intents: j.Intents, Problems: make(map[uuid.UUID]string)}
 	for _, p := range unprintable {
 		refusal.Problems[p.ID] = p.Detail
 		if p.Reason == printing.Expired {
@@ -91,41 +113,61 @@ func (s Service) findProblems(ctx context.Context, j Job, unprintable []printing
 			refusal.Incompatible = append(refusal.Incompatible, p.ID)
 		}
 	}
-	return refusal, err
+	return refusal
 }
 
-// Record notes that the job's labels are being printed. A label that was printed before, or that the carrier has scanned,
-// needs [Job.Reprint], and its reprint is audited.
-func (s Service) Record(ctx context.Context, j Job) error {
-	return s.locked(ctx, func(tx pgx.Tx) error {
-		var repeated []string
-		if err := tx.QueryRow(ctx, `
-			WITH asked AS (
-				SELECT label_id, coalesce(order_text, order_id::text) AS name FROM label_intents WHERE intent_id = ANY ($1)
-			), relabelled AS (
-				UPDATE label_prints SET pulled_at = NULL WHERE label_id = ANY (ARRAY(SELECT label_id FROM asked)) AND pulled_at IS NOT NULL
-			), first AS (
-				INSERT INTO label_prints AS p (label_id, printed_at, printed_by) SELECT label_id, now(), $2 FROM asked
-				ON CONFLICT (label_id) DO UPDATE SET printed_at = now(), printed_by = $2 WHERE p.printed_at IS NULL
-				RETURNING label_id
-			)
-			SELECT array_agg(name ORDER BY label_id) FROM asked
-			WHERE label_id NOT IN (TABLE first) OR (SELECT state = 'scanned' FROM label_tracking WHERE label_id = asked.label_id)`,
-			j.Intents, j.Actor).Scan(&repeated); err != nil || len(repeated) == 0 {
-			return err
+// Record notes that pieces of the job's labels are being printed. Outside a wave, a piece that was printed, fetched or scanned
+// before needs [Job.Reprint], and its reprint is audited.
+func (s Service) Record(ctx context.Context, j Job, pieces ...printing.Piece) error {
+	printed := make(map[printing.Piece]bool, len(pieces))
+	for _, p := range pieces {
+		printed[p] = true
+	}
+	return s.changePieces(ctx, j.Intents, func(tx pgx.Tx, all Pieces, now time.Time) error {
+		taken := all.where(func(p Piece) bool { return printed[p.Piece] })
+		repeated := taken.where(func(p Piece) bool { return p.PrintedAt != nil || p.Fetched || p.Scanned })
+		switch due, _ := taken.Unprinted().Divide(j.Fetched); {
+		case j.Wave && len(due) < len(taken):
+			return ErrChanged
+		case j.Wave, len(repeated) == 0:
+		case !j.Reprint:
+			return refuse(j, nil)
+		default:
+			if err := auditReprint(ctx, tx, repeated); err != nil {
+				return err
+			}
 		}
-		if !j.Reprint {
-			return &RefusalError{}
-		}
-		return audit.Record(ctx, tx, audit.Reprint, audit.Count(int64(len(repeated)), "label"), "Orders: "+abridge(repeated))
+		return setPrints(ctx, tx, all, taken, j.Actor, func(p *Piece) {
+			if p.PrintedAt = &now; j.Wave {
+				p.DownloadedAt = &now
+			}
+		})
 	})
 }
 
-// abridge lists the first names and the last.
-func abridge(names []string) string {
+// Discard records that the printouts of the chosen pieces of a wave are destroyed, so that they are to print again. It returns those pieces.
+func (s Service) Discard(ctx context.Context, w Wave, actor string, choose func(Pieces) Pieces) (chosen Pieces, err error) {
+	err = s.changePieces(ctx, w.Intents, func(tx pgx.Tx, all Pieces, _ time.Time) error {
+		chosen = choose(all)
+		printed := chosen.where(func(p Piece) bool { return p.PrintedAt != nil })
+		if len(printed) == 0 {
+			return nil
+		}
+		if err := auditReprint(ctx, tx, printed); err != nil {
+			return err
+		}
+		return setPrints(ctx, tx, all, printed, actor, func(p *Piece) { p.PrintedAt, p.DownloadedAt = nil, nil })
+	})
+	return chosen, err
+}
+
+// auditReprint names the first orders and the last.
+func auditReprint(ctx context.Context, tx pgx.Tx, pieces Pieces) error {
 	const shown = 10
+	labels := slices.CompactFunc(slices.Clone(pieces), func(a, b Piece) bool { return a.LabelID == b.LabelID })
+	names := columns.Values(labels, func(p *Piece) string { return p.Order })
 	if len(names) > shown {
 		names = slices.Concat(names[:shown-1], []string{"…", names[len(names)-1]})
 	}
-	return strings.Join(names, ", ")
+	return audit.Record(ctx, tx, audit.Reprint, audit.Count(int64(len(labels)), "label"), "Orders: "+strings.Join(names, ", "))
 }

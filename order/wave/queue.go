@@ -16,23 +16,25 @@ import (
 	"waybill/order/printing"
 	"waybill/order/records"
 	"waybill/outbox/shippable"
-	"waybill/storage/audit"
 )
 
-// MaxCounted limits the labels that [Service.Queue] counts, and MaxSkipped those that one call of [Service.Skip] takes.
-const (
-	MaxCounted = 2000
-	MaxSkipped = 50_000
-)
+// MaxCounted limits the labels that [Service.Queue] counts.
+const MaxCounted = 2000
 
 // Filter selects queued labels. An empty field matches all.
 type Filter struct{ Account, Shop string }
 
-// Kind is the printer that a label needs. Format is PDF, which includes PNG, or ZPL. Only ZPL has a resolution.
+// Kind is what the labels of a wave have in common.
 type Kind struct {
+	// Format is PDF, which includes PNG, or ZPL. Only ZPL has a resolution.
 	Format carrier.Format
 	DPI    int
+
+	// Fetched is true of a label if an application has fetched all its pieces.
+	Fetched bool
 }
+
+const scanned = `(SELECT state = 'scanned' FROM label_tracking WHERE label_id = l.label_id) IS TRUE`
 
 var (
 	recent = fmt.Sprintf(`interval '%d days'`, records.RecentDays)
@@ -41,7 +43,7 @@ var (
 	expiry = `coalesce(l.released_at, i.finished_at) + ` + recent
 
 	// mayLeave is the condition that nothing keeps the parcel of a label l back, and that it has not left yet.
-	mayLeave = `(SELECT state = 'scanned' FROM label_tracking WHERE label_id = l.label_id) IS NOT TRUE AND ` + shippable.JoinsWave("l")
+	mayLeave = `NOT ` + scanned + ` AND ` + shippable.JoinsWave("l")
 
 	// printable is the condition that the label l of the intent i belongs in a wave. A label whose document the carrier
 	// never supplied does, so that its wave reports it.
@@ -51,16 +53,17 @@ var (
 // Candidates holds the labels that are queued or outstanding in a wave. It also holds those that are only delayed, such as by a hold.
 var Candidates = derived.Table{Name: "unprinted_labels", Batch: 1000, Expires: true, Rebuild: []string{
 	`DELETE FROM unprinted_labels WHERE label_id = ANY ($1)`,
-	`INSERT INTO unprinted_labels (label_id, expires_at, wave_no, carrier, shop, printer)
+	`INSERT INTO unprinted_labels (label_id, expires_at, wave_no, carrier, shop, printer, fetched)
 	SELECT l.label_id, ` + expiry + `, p.wave_no, l.carrier, l.shop,
 		CASE coalesce((SELECT format FROM label_documents WHERE label_id = l.label_id), l.label_format)
 			WHEN 'zpl' THEN coalesce((i.request ->> 'label_dpi')::integer, ` + strconv.Itoa(printing.DefaultDPI) + `) ELSE 0
-		END
+		END,
+		EXISTS (SELECT FROM piece_fetches WHERE label_id = l.label_id OFFSET l.pieces - 1)
 	FROM unnest($1::uuid[]) AS t (id)
 	LEFT JOIN LATERAL (SELECT * FROM label_prints WHERE label_id = t.id LIMIT 1) AS p ON true
 	CROSS JOIN LATERAL (
 		SELECT * FROM labels AS l
-		WHERE label_id = t.id AND p.printed_at IS NULL AND (SELECT state = 'scanned' FROM label_tracking WHERE label_id = t.id) IS NOT TRUE
+		WHERE label_id = t.id AND ` + unprinted + ` AND (SELECT state = 'scanned' FROM label_tracking WHERE label_id = t.id) IS NOT TRUE
 			AND l.document_state <> 'due' AND NOT ` + shippable.Stopped("l") + `
 		LIMIT 1
 	) AS l
@@ -69,7 +72,7 @@ var Candidates = derived.Table{Name: "unprinted_labels", Batch: 1000, Expires: t
 }}
 
 // queued returns a query for the first queued labels of a filter that meet a condition, and adds its parameters to args. If args
-// has a printer, the query selects only that printer's labels. It checks each candidate again, because a label may have changed since.
+// has printer or fetched, the query selects only that kind of label. It checks each candidate again, because a label may have changed since.
 func (s Service) queued(ctx context.Context, f Filter, condition string, limit int, args pgx.NamedArgs) (string, error) {
 	if err := Candidates.CatchUp(ctx, s.DB, time.Time{}); err != nil {
 		return "", err
@@ -77,7 +80,9 @@ func (s Service) queued(ctx context.Context, f Filter, condition string, limit i
 	args["carrier"], args["shop"] = f.Account, f.Shop
 	walk := bykey.Walk{Columns: "id", Bounds: "true"}
 	wanted := `wave_no IS NULL AND expires_at > now()`
-	for _, c := range []struct{ column, value string }{{"shop", "@shop"}, {"carrier", "@carrier"}, {"printer", "@printer::integer"}} {
+	for _, c := range []struct{ column, value string }{
+		{"shop", "@shop"}, {"carrier", "@carrier"}, {"printer", "@printer::integer"}, {"fetched", "@fetched::boolean"},
+	} {
 		if v := args[c.column]; v != nil && v != "" {
 			walk.Sources = append(walk.Sources, bykey.Range(Candidates.Name, c.column, c.value, "label_id"))
 			wanted += ` AND ` + c.column + ` = ` + c.value
@@ -93,7 +98,8 @@ func (s Service) queued(ctx context.Context, f Filter, condition string, limit i
 			FROM (SELECT * FROM (SELECT * FROM unprinted_labels WHERE label_id = s.id LIMIT 1) AS c WHERE ` + wanted + `) AS c,
 				LATERAL (SELECT * FROM labels WHERE label_id = c.label_id LIMIT 1) AS l,
 				LATERAL (SELECT * FROM label_intents WHERE intent_id = l.intent_id LIMIT 1) AS i
-			WHERE NOT EXISTS (SELECT FROM label_prints WHERE label_id = l.label_id OFFSET 0) AND ` + condition + ` AND ` + printable + `
+			WHERE (SELECT wave_no IS NULL AND ` + unprinted + ` FROM label_prints AS p WHERE label_id = l.label_id) IS NOT FALSE
+				AND ` + condition + ` AND ` + printable + `
 			OFFSET 0
 		) AS q
 		ORDER BY ` + order + ` LIMIT ` + strconv.Itoa(limit), err
@@ -102,27 +108,27 @@ func (s Service) queued(ctx context.Context, f Filter, condition string, limit i
 // format is the format that a candidate's printer takes.
 const format = `CASE printer WHEN 0 THEN 'pdf' ELSE 'zpl' END`
 
-// Group counts the queued labels for one kind of printer. Oldest is the time of the first purchase.
+// Group counts the queued labels of one kind. Oldest is the time of the first purchase.
 type Group struct {
 	Kind
 	Labels int
 	Oldest time.Time
 }
 
-// Queue counts the oldest [MaxCounted] labels that are neither printed nor in a wave. If there are more, every kind of
-// printer gets a group, so that one printer's backlog does not hide the labels of another.
-func (s Service) Queue(ctx context.Context, f Filter) (groups []Group, total int, err error) {
-	args := pgx.NamedArgs{}
+// Queue counts the oldest [MaxCounted] queued labels that an application has fetched, or those that none has. If there are more,
+// every kind of printer gets a group, so that one printer's backlog does not hide the labels of another.
+func (s Service) Queue(ctx context.Context, f Filter, fetched bool) (groups []Group, total int, err error) {
+	args := pgx.NamedArgs{"fetched": fetched}
 	queued, err := s.queued(ctx, f, `true`, MaxCounted, args)
 	if err != nil {
 		return nil, 0, err
 	}
-	rows, _ := bykey.InOrder(s.DB).Query(ctx, `SELECT `+format+`, printer, count(*), min(finished_at) FROM (`+queued+`) AS q GROUP BY 2 ORDER BY 2`, args)
+	rows, _ := bykey.InOrder(s.DB).Query(ctx, `SELECT `+format+`, printer, @fetched::boolean, count(*), min(finished_at) FROM (`+queued+`) AS q GROUP BY 2 ORDER BY 2`, args)
 	groups, err = pgx.CollectRows(rows, pgx.RowToStructByPos[Group])
 	for _, g := range groups {
 		total += g.Labels
 	}
-	for _, kind := range []Kind{{carrier.PDF, 0}, {carrier.ZPL, printing.DefaultDPI}, {carrier.ZPL, 300}} {
+	for _, kind := range []Kind{{carrier.PDF, 0, fetched}, {carrier.ZPL, printing.DefaultDPI, fetched}, {carrier.ZPL, 300, fetched}} {
 		if total == MaxCounted && !slices.ContainsFunc(groups, func(g Group) bool { return g.Kind == kind }) {
 			groups = append(groups, Group{Kind: kind})
 		}
@@ -138,7 +144,7 @@ type Unprinted struct {
 }
 
 // Unprinted returns the counts by account. There are none without a recent wave, because the warehouse then prints its
-// labels elsewhere.
+// labels elsewhere. Likewise, fetched labels count only if a recent wave has printed such labels.
 func (s Service) Unprinted(ctx context.Context, accounts []string) (byAccount map[string]Unprinted, _ error) {
 	waves, err := s.Recent(ctx)
 	if err != nil || len(waves) == 0 {
@@ -151,43 +157,16 @@ func (s Service) Unprinted(ctx context.Context, accounts []string) (byAccount ma
 				SELECT day, count(*) AS n FROM (
 					SELECT `+shippable.ShipDate+` AS day
 					-- With "=", Postgres might walk the primary key through the labels of all accounts.
-					FROM (SELECT label_id FROM unprinted_labels WHERE carrier BETWEEN a.id AND a.id ORDER BY carrier, label_id OFFSET 0) AS c,
+					FROM (SELECT label_id FROM unprinted_labels WHERE carrier BETWEEN a.id AND a.id AND ($3 OR NOT fetched) ORDER BY carrier, label_id OFFSET 0) AS c,
 						LATERAL (SELECT * FROM labels WHERE label_id = c.label_id LIMIT 1) AS l,
 						LATERAL (SELECT * FROM label_intents WHERE intent_id = l.intent_id LIMIT 1) AS i
-					WHERE (SELECT printed_at FROM label_prints WHERE label_id = l.label_id) IS NULL AND `+printable+`
+					WHERE (SELECT `+unprinted+` FROM label_prints AS p WHERE label_id = l.label_id) IS NOT FALSE AND `+printable+`
 					LIMIT $2
 				) AS oldest GROUP BY day
 			) AS days
-		)) FROM unnest($1::text[]) AS a (id)`, accounts, MaxCounted).Scan(&byAccount)
+		)) FROM unnest($1::text[]) AS a (id)`,
+		accounts, MaxCounted, slices.ContainsFunc(waves, func(w Wave) bool { return w.Fetched })).Scan(&byAccount)
 	return byAccount, err
-}
-
-// Skip records that the queued labels that were bought before a time have been printed elsewhere. It returns their number.
-func (s Service) Skip(ctx context.Context, f Filter, before time.Time, actor string) (int64, error) {
-	args := pgx.NamedArgs{"before": before, "actor": actor}
-	queued, err := s.queued(ctx, f, `i.finished_at < @before`, MaxSkipped, args)
-	if err != nil {
-		return 0, err
-	}
-	return s.skip(ctx, "Labels bought before "+before.Format(time.RFC3339), `
-		INSERT INTO label_prints (label_id, printed_at, printed_by) SELECT label_id, now(), @actor FROM (`+queued+`) AS q`, args)
-}
-
-// SkipRest is [Service.Skip] for the outstanding labels of a wave.
-func (s Service) SkipRest(ctx context.Context, no int64, actor string) (int64, error) {
-	return s.skip(ctx, fmt.Sprintf("Wave %d", no), `
-		UPDATE label_prints AS p SET printed_at = now(), printed_by = $2 WHERE wave_no = $1 AND `+outstanding, no, actor)
-}
-
-func (s Service) skip(ctx context.Context, subject, sql string, args ...any) (n int64, err error) {
-	err = s.locked(ctx, func(tx pgx.Tx) error {
-		tag, err := execInOrder(ctx, tx, sql, args...)
-		if n = tag.RowsAffected(); err != nil || n == 0 {
-			return err
-		}
-		return audit.Record(ctx, tx, audit.SkipPrint, subject, audit.Count(n, "label"))
-	})
-	return n, err
 }
 
 // execInOrder runs a statement as [bykey.InOrder] would.

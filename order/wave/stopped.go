@@ -18,11 +18,11 @@ func (s Service) Confirm(ctx context.Context, intents []uuid.UUID) (int, error) 
 		WITH confirmed AS (
 			UPDATE labels AS l SET `+shippable.Confirm("l")+`, released_at = now()
 			WHERE intent_id = ANY ($1) AND `+records.UnconfirmedSQL+` RETURNING label_id, intent_id
-		), requeued AS (
-			DELETE FROM label_prints WHERE label_id = ANY (ARRAY(SELECT label_id FROM confirmed)) AND pulled_at IS NOT NULL AND wave_no IS NULL
-		), outstanding AS (
+		), pulled AS (
 			UPDATE label_prints SET printed_at = NULL, printed_by = NULL, pulled_at = NULL
-			WHERE label_id = ANY (ARRAY(SELECT label_id FROM confirmed)) AND pulled_at IS NOT NULL AND wave_no IS NOT NULL
+			WHERE label_id = ANY (ARRAY(SELECT label_id FROM confirmed)) AND pulled_at IS NOT NULL RETURNING label_id
+		), pieces AS (
+			DELETE FROM piece_prints WHERE label_id = ANY (ARRAY(TABLE pulled))
 		)
 		SELECT intent_id FROM confirmed`)
 }
@@ -30,8 +30,13 @@ func (s Service) Confirm(ctx context.Context, intents []uuid.UUID) (int, error) 
 // MarkPulled takes the intents' labels off the list of boxes to pull, and returns how many were on it.
 func (s Service) MarkPulled(ctx context.Context, intents []uuid.UUID) (int, error) {
 	return s.decide(ctx, audit.Pull, intents, `
-		UPDATE label_prints AS p SET pulled_at = now()
-		WHERE label_id = ANY (ARRAY(SELECT label_id FROM labels AS l WHERE intent_id = ANY ($1) AND `+records.ToPullSQL+`))
+		WITH pulled AS (
+			SELECT label_id FROM labels AS l WHERE intent_id = ANY ($1) AND `+records.ToPullSQL+`
+		), destroyed AS (
+			DELETE FROM piece_fetches WHERE label_id = ANY (ARRAY(TABLE pulled))
+		)
+		INSERT INTO label_prints AS p (label_id, pulled_at) SELECT label_id, now() FROM pulled
+		ON CONFLICT (label_id) DO UPDATE SET pulled_at = now()
 		RETURNING (SELECT intent_id FROM labels WHERE label_id = p.label_id)`)
 }
 

@@ -1,11 +1,14 @@
-// Package wave records which labels the console has printed, so that no label is skipped or put on two boxes.
+// Package wave records which pieces of labels have been printed, so that every box gets exactly one label.
 //
-// A label gets a row in label_prints when it joins a wave, when it is first printed outside one, or when its departure
-// is acknowledged. The queue is the printable labels that have no row. They are found through [Candidates], which also has a label
+// A print is a fact about one piece. The console's prints are in piece_prints, and the first print of a whole label is in label_prints, with
+// the label's place in its wave. Waybill cannot tell whether an application prints the documents that it fetches or only archives them. Those
+// fetches are therefore kept apart, in piece_fetches. An ordinary wave leaves them out, and a supervisor can choose to print them.
+//
+// The queue is the printable labels that are in no wave and have a piece to print. They are found through [Candidates], which also has a label
 // that commits late, is settled after days or is released from a hold.
 //
-// Taking a wave and printing it are separate steps. A label stays outstanding in its wave until its document has been handed
-// over, so a wave that was abandoned or only partly printed stays visible.
+// Taking a wave and printing it are separate steps. A piece stays outstanding in its wave until its document has been handed over. A reprint
+// first makes its pieces outstanding again, so a piece that it leaves out, such as one on hold, is still to print.
 package wave
 
 import (
@@ -28,6 +31,9 @@ import (
 var (
 	ErrNotFound = errors.New("wave not found")
 	ErrEmpty    = errors.New("no label is left to print, so no wave was created. Another supervisor may have taken the labels")
+
+	ErrNothingLeft = errors.New("nothing was printed, because these labels are already printed, were fetched by the application or must stay back. The wave's page shows which")
+	ErrChanged     = errors.New("nothing was printed, because a label was printed or stopped while the file was being made. Download the wave again")
 )
 
 // Service takes and prints waves.
@@ -43,6 +49,9 @@ type Wave struct {
 	CreatedBy string
 	CreatedAt time.Time
 
+	// Fetched is true if the supervisor chose to print labels that an application had fetched.
+	Fetched bool
+
 	// Intents are in the order of printing.
 	Intents []uuid.UUID
 
@@ -50,7 +59,7 @@ type Wave struct {
 	Outstanding int
 }
 
-// locked runs a transaction that no other change to label_prints overlaps.
+// locked runs a transaction that no other change to the console's prints overlaps.
 func (s Service) locked(ctx context.Context, change func(pgx.Tx) error) error {
 	return pgx.BeginTxFunc(ctx, s.DB, pgx.TxOptions{IsoLevel: pgx.ReadCommitted}, func(tx pgx.Tx) error {
 		// A frozen process must not stop all printing.
@@ -65,7 +74,7 @@ func (s Service) locked(ctx context.Context, change func(pgx.Tx) error) error {
 // Take puts the oldest queued labels for one kind of printer into a new wave, and returns its number. A repeat with the
 // same key returns the same wave.
 func (s Service) Take(ctx context.Context, f Filter, kind Kind, key, actor string) (no int64, err error) {
-	args := pgx.NamedArgs{"printer": kind.DPI, "format": string(kind.Format), "pieces": printing.MaxPieces}
+	args := pgx.NamedArgs{"printer": kind.DPI, "fetched": kind.Fetched, "format": string(kind.Format), "pieces": printing.MaxPieces}
 	queued, err := s.queued(ctx, f, format+` = @format`, printing.MaxLabels, args)
 	if err != nil {
 		return 0, err
@@ -75,8 +84,8 @@ func (s Service) Take(ctx context.Context, f Filter, kind Kind, key, actor strin
 			return err
 		}
 		if err := tx.QueryRow(ctx, `
-			INSERT INTO waves (wave_no, request_key, format, created_by) SELECT coalesce(max(wave_no), 0) + 1, $1, $2, $3 FROM waves
-			RETURNING wave_no`, key, string(kind.Format), actor).Scan(&no); err != nil {
+			INSERT INTO waves (wave_no, request_key, format, created_by, fetched) SELECT coalesce(max(wave_no), 0) + 1, $1, $2, $3, $4 FROM waves
+			RETURNING wave_no`, key, string(kind.Format), actor, kind.Fetched).Scan(&no); err != nil {
 			return err
 		}
 		args["wave"] = no
@@ -86,7 +95,8 @@ func (s Service) Take(ctx context.Context, f Filter, kind Kind, key, actor strin
 			FROM (
 				SELECT *, sum(pieces) OVER (ORDER BY label_id) AS total FROM (`+queued+`) AS q
 			) AS q
-			WHERE total <= @pieces`, args)
+			WHERE total <= @pieces
+			ON CONFLICT (label_id) DO UPDATE SET wave_no = excluded.wave_no, position = excluded.position`, args)
 		if err != nil {
 			return err
 		}
@@ -98,9 +108,12 @@ func (s Service) Take(ctx context.Context, f Filter, kind Kind, key, actor strin
 	return no, err
 }
 
-// outstanding is the condition that the label of p, a row of label_prints, still has to be printed. With IS NULL, Postgres
-// might read the index of all labels that their waves never printed.
-var outstanding = `num_nulls(p.printed_at) = 1 AND EXISTS (
+// unprinted is the condition that the label of p, a row of label_prints, has a piece that the console has not printed. With IS NULL,
+// Postgres might read the index of all labels that their waves never printed.
+const unprinted = `(num_nulls(p.printed_at) = 1 OR EXISTS (SELECT FROM piece_prints WHERE label_id = p.label_id AND printed_at IS NULL OFFSET 0))`
+
+// outstanding is the condition that the label of p should be printed now.
+var outstanding = unprinted + ` AND EXISTS (
 	SELECT FROM labels AS l JOIN label_intents AS i USING (intent_id) WHERE l.label_id = p.label_id AND ` + printable + ` OFFSET 0)`
 
 // Get returns one wave.
@@ -131,20 +144,23 @@ func (s Service) Recent(ctx context.Context) ([]Wave, error) {
 	))`, recentWaves)
 }
 
-// Unreliable reports whether the queue may hold labels that are already on boxes. That is so before the first recent wave, and
-// before the first wave after a restore of the database.
+// Unreliable reports whether the queue may hold labels whose prints are not on record. That is so after a restore of the database, and
+// for labels that are older than the records of fetches. A later wave shows that a supervisor has dealt with them.
 func (s Service) Unreliable(ctx context.Context) (unreliable bool, err error) {
 	err = s.DB.QueryRow(ctx, `
-		SELECT NOT EXISTS (
-			SELECT FROM (SELECT created_at FROM waves ORDER BY wave_no DESC LIMIT 1) AS latest
-			WHERE created_at > greatest(now() - `+recent+`, (SELECT max(coalesce(ended_at, 'infinity')) FROM recoveries))
-		)`).Scan(&unreliable)
+		SELECT (restored > greatest(waved, now() - `+recent+`) OR (waved > now() - `+recent+`) IS NOT TRUE AND oldest < recorded_since) IS TRUE
+		FROM (SELECT
+			(SELECT max(coalesce(ended_at, 'infinity')) FROM recoveries),
+			(SELECT created_at FROM waves ORDER BY wave_no DESC LIMIT 1),
+			(SELECT bought_at FROM labels WHERE label_id = (SELECT label_id FROM unprinted_labels ORDER BY label_id LIMIT 1)),
+			(SELECT applied_at FROM schema_migrations WHERE version = 114)
+		) AS times (restored, waved, oldest, recorded_since)`).Scan(&unreliable)
 	return unreliable, err
 }
 
 func (s Service) read(ctx context.Context, condition string, args ...any) ([]Wave, error) {
 	rows, _ := bykey.InOrder(s.DB).Query(ctx, `
-		SELECT wave_no, format, created_by, created_at,
+		SELECT wave_no, format, created_by, created_at, fetched,
 			ARRAY(SELECT (SELECT intent_id FROM labels WHERE label_id = p.label_id) FROM label_prints AS p WHERE wave_no = w.wave_no ORDER BY position),
 			(SELECT count(*) FROM label_prints AS p WHERE wave_no = w.wave_no AND `+outstanding+`)
 		FROM waves AS w WHERE `+condition+` ORDER BY wave_no DESC`, args...)

@@ -29,14 +29,18 @@ func (*account) Capabilities() carrier.Capabilities {
 	return carrier.Capabilities{Key: &carrier.Key{Window: 24 * time.Hour, Margin: time.Hour}, Lookup: &carrier.Lookup{}}
 }
 
+func printout(reference string, piece int) carrier.Document {
+	return carrier.Document{Format: carrier.ZPL, Content: fmt.Appendf(nil, "^XA^FD%s piece %d^FS^XZ", reference, piece)}
+}
+
 func labelFor(reference string, s carrier.Shipment) carrier.Label {
 	l := carrier.Label{
 		ID: reference, TrackingNo: reference, Reference: reference, Service: s.Service, WeightG: s.WeightG,
-		Cost: carrier.Money{Cents: 600, Currency: "USD"}, Document: carrier.Document{Format: carrier.ZPL, Content: []byte("^XA^FDx^FS^XZ")},
+		Cost: carrier.Money{Cents: 600, Currency: "USD"}, Document: printout(reference, 1),
 	}
 	for i := 0; s.PieceCount() > 1 && i < s.PieceCount(); i++ {
 		number := reference + "ABCDEFGH"[:i]
-		l.Pieces = append(l.Pieces, carrier.LabelPiece{ID: number, TrackingNo: number, Document: l.Document})
+		l.Pieces = append(l.Pieces, carrier.LabelPiece{ID: number, TrackingNo: number, Document: printout(reference, i+1)})
 	}
 	return l
 }

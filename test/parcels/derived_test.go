@@ -33,9 +33,11 @@ func (w *warehouse) checkDerived() {
 	}
 	shop, account := []string{"", "a", "b"}[w.rng.IntN(3)], []string{"", "sim"}[w.rng.IntN(2)]
 	inShop := func(v *version) bool { return shop == "" || v.shop == shop }
-	_, queued, err := w.waves.Queue(w.t.Context(), wave.Filter{Shop: shop, Account: account})
-	require.NoError(w.t, err)
-	require.Len(w.t, where(w.versions((*version).joinsWave), inShop), queued)
+	for _, fetched := range []bool{false, true} {
+		_, queued, err := w.waves.Queue(w.t.Context(), wave.Filter{Shop: shop, Account: account}, fetched)
+		require.NoError(w.t, err)
+		require.Len(w.t, w.versions(func(v *version) bool { return v.joinsWave() && inShop(v) && v.fetched() == fetched }), queued)
+	}
 
 	is := func(status records.View) func(*version) bool {
 		return func(v *version) bool { return v.status() == string(status) }
@@ -64,6 +66,10 @@ func (w *warehouse) upgrade() {
 	testdb.Exec(w.t, w.db, `
 		TRUNCATE stale_marks, unprinted_labels, unmanifested_labels, unmanifested_classes, manifest_counts, order_views, unsuccessful_intents;`+marks)
 	testdb.Exec(w.t, w.db, testfile.Migration(w.t, "0105_mark_stopped_parcels.sql"))
+	// No release without the derived tables has recorded a stop's history or a jam.
+	testdb.Exec(w.t, w.db, `
+		INSERT INTO stale_marks (id, target)
+		SELECT label_id, 'order_views' FROM label_changes WHERE must_stay UNION SELECT label_id, 'unprinted_labels' FROM piece_prints WHERE printed_at IS NULL`)
 }
 
 func (w *warehouse) checkEndOfDay() {
@@ -160,6 +166,6 @@ func TestAnExpiredLabelReturnsToTheQueueWhenItIsReleased(t *testing.T) {
 	testdb.Exec(t, w.db, `UPDATE unprinted_labels SET expires_at = now()`)
 	require.Zero(t, candidates())
 	w.release(v, "caller")
-	w.takeWave()
+	w.finishPrinting(false)
 	require.Zero(t, candidates())
 }

@@ -1,6 +1,8 @@
 package parcels
 
 import (
+	"fmt"
+	"strings"
 	"testing"
 	"time"
 
@@ -38,7 +40,7 @@ func TestAHoldPassesToAShipmentThatTakesInItsParcel(t *testing.T) {
 	require.Equal(t, labelRead{Status: "active", Revision: 1}, w.mirror[next.labelID], "a released hold does not return")
 }
 
-func TestAStoppedParcelThatLeavesIsListedForSevenDays(t *testing.T) {
+func TestAStoppedParcelThatLeavesIsListedUntilItIsAcknowledged(t *testing.T) {
 	t.Parallel()
 	w := newWarehouse(t, 0)
 	buy := func(order string) *version {
@@ -72,12 +74,104 @@ func TestAStoppedParcelThatLeavesIsListedForSevenDays(t *testing.T) {
 	w.acknowledge(kept)
 	requireLeft(voided, pulled, replaced)
 
-	// The days count from the scan, because a label may be used long after its void.
-	testdb.Exec(t, w.db, `UPDATE labels SET void_requested_at = now() - interval '20 days', voided_at = now() - interval '20 days' WHERE void_state = 'voided'`)
-	for v, hours := range map[*version]int{voided: 7*24 - 1, pulled: 7*24 + 1} {
-		testdb.Exec(t, w.db, `UPDATE label_tracking SET scan_recorded_at = now() - make_interval(hours => $2) WHERE label_id = $1`, v.labelID, hours)
+	testdb.Exec(t, w.db, `
+		UPDATE labels SET void_requested_at = now() - interval '90 days', voided_at = now() - interval '90 days' WHERE void_state = 'voided';
+		UPDATE label_tracking SET scan_recorded_at = now() - interval '60 days' WHERE label_id IN (SELECT label_id FROM labels WHERE void_state = 'voided')`)
+	requireLeft(voided, pulled, replaced)
+}
+
+func TestAHeldParcelIsListedOnlyIfItWasScannedDuringTheHold(t *testing.T) {
+	t.Parallel()
+	w := newWarehouse(t, 0)
+	var want []*version
+	for i, steps := range []string{
+		"hold scan release", "hold scan replace", "hold scan", "hold release scan", "scan hold", "scan hold release", "hold release scan hold",
+	} {
+		for _, late := range []bool{false, true} {
+			v := w.buy(&parcel{order: fmt.Sprintf("%d-%t", i, late), no: 1}, 1)
+			var scanned moment
+			for step := range strings.FieldsSeq(steps) {
+				switch step {
+				case "hold":
+					w.hold(v, "caller")
+				case "release":
+					w.release(v, "caller")
+				case "replace":
+					w.buy(v.parcel, 1)
+				case "scan":
+					if scanned.at = testdb.Value[time.Time](t, w.db, `SELECT now()`); !late {
+						w.recordScan(v, scanned)
+					}
+				}
+			}
+			if late {
+				w.recordScan(v, scanned)
+			}
+			if strings.HasPrefix(steps, "hold scan") {
+				want = append(want, v)
+			}
+		}
 	}
-	requireLeft(voided, replaced)
+	ids, err := w.records.Find(t.Context(), records.Filter{View: records.Left}, "", 20)
+	require.NoError(t, err)
+	require.ElementsMatch(t, intentIDs(want), ids)
+}
+
+func TestStopsAndPrintsFromBeforeTheirRecordsAreUnchanged(t *testing.T) {
+	t.Parallel()
+	w := newWarehouse(t, 0)
+	buy := func(order string) *version {
+		w.parcels = append(w.parcels, &parcel{order: order, no: 1})
+		return w.buy(w.parcels[len(w.parcels)-1], 2)
+	}
+	leftOnHold, leftReplaced, held, unconfirmed, notReplaced, ordinary := buy("1"), buy("2"), buy("3"), buy("4"), buy("5"), buy("6")
+	w.finishPrinting(false)
+	w.hold(leftOnHold, "caller")
+	w.scan(leftOnHold)
+	w.print(w.buy(leftReplaced.parcel, 2))
+	w.scan(leftReplaced)
+	w.hold(held, "caller")
+	w.hold(unconfirmed, "operator")
+	w.release(unconfirmed, "caller")
+	next := &version{parcel: notReplaced.parcel, pieces: 2}
+	w.order(next)
+	w.refuse(next)
+	testdb.Exec(t, w.db, `UPDATE label_changes SET must_stay = NULL; DELETE FROM piece_prints`)
+	testdb.Exec(t, w.db, testfile.Migration(t, "0117_date_existing_stops.sql"))
+
+	w.finishPrinting(false)
+	wv := w.stacks[0].Wave
+	pieces, err := w.waves.Pieces(t.Context(), wv.Intents)
+	require.NoError(t, err)
+	require.Len(t, pieces.After(5, 1), 3, "a jam in an earlier wave")
+	for _, v := range []*version{held, unconfirmed, notReplaced, ordinary} {
+		w.scan(v)
+	}
+	w.release(leftOnHold, "caller")
+	w.release(held, "caller")
+	ids, err := w.records.Find(t.Context(), records.Filter{View: records.Left}, "", 10)
+	require.NoError(t, err)
+	require.ElementsMatch(t, intentIDs([]*version{leftOnHold, leftReplaced, held, unconfirmed, notReplaced}), ids)
+}
+
+func TestASecondJamCanDestroyAWholeReprint(t *testing.T) {
+	t.Parallel()
+	w := newWarehouse(t, 0)
+	for i := range 3 {
+		w.parcels = append(w.parcels, &parcel{order: fmt.Sprint(i + 1), no: 1})
+		w.buy(w.parcels[i], 3)
+	}
+	w.takeWave(false)
+	s, second := w.stacks[0], w.parcels[1].versions[0]
+	for range 2 {
+		w.work(s, false, false)
+		s.lastGood = page{second, 1}
+		s.lost = []page{{second, 2}, {second, 3}, {w.parcels[2].versions[0], 1}, {w.parcels[2].versions[0], 2}, {w.parcels[2].versions[0], 3}}
+		for _, p := range s.lost {
+			p.box().printouts--
+		}
+	}
+	w.finishPrinting(false)
 }
 
 func TestPollingFindsALabelThatIsDatedInThePast(t *testing.T) {

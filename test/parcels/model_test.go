@@ -3,6 +3,7 @@ package parcels
 import (
 	"maps"
 	"slices"
+	"time"
 	"uuid"
 )
 
@@ -27,7 +28,9 @@ type version struct {
 	state               string // waiting, lost, ended, bought or discarded
 	void                string // empty, voiding, voided or refused
 	heldBy, cancelledBy string
-	onlyCancelAsked     bool
+
+	// refused is true if the carrier has refused the order. implied is true while only a cancellation or void_previous asks for the void.
+	refused, implied bool
 
 	// spared is true while the void is refused because the parcel had left before its cancellation.
 	spared bool
@@ -41,18 +44,38 @@ type version struct {
 	// events has the results of voids that the caller has received.
 	events []string
 
+	// printed is true from the console's first print of any piece.
 	scanned, printed, pulled, inWave, manifested bool
+	boxes                                        []box
+
+	// past has the moments since the purchase at which the carrier may have scanned the parcel.
+	past []moment
 
 	// replaced is true once a later label has taken its place. voidedWithReplacement is true if that label asked for the latest void.
 	replaced, voidedWithReplacement bool
 
-	// leftAfter has the stops that the parcel's first scan has disregarded: cancellation, void or replacement.
+	// leftAfter has the stops that the parcel's first scan has disregarded: any at its time, or a cancellation or void before its news.
 	leftAfter    map[string]bool
 	acknowledged bool
 
-	// confirmed is true once a supervisor has answered for the label. seen has the later labels of that time.
-	confirmed bool
-	seen      []*version
+	// confirmed is true once a supervisor has answered for the label. seen has the later labels of that time, and seenRefusals
+	// the refused versions.
+	confirmed          bool
+	seen, seenRefusals []*version
+}
+
+// box is one piece of a label.
+type box struct {
+	// printouts counts the good copies of its label that the console has produced.
+	printouts int
+
+	// recorded is true while Waybill should believe that the console has printed it.
+	recorded, fetched bool
+}
+
+type moment struct {
+	at       time.Time
+	mustStay bool
 }
 
 func where[T any](all []T, keep func(T) bool) []T {
@@ -70,6 +93,7 @@ func always(*version) bool     { return true }
 func bought(v *version) bool   { return v.state == "bought" }
 func live(v *version) bool     { return bought(v) && (v.void == "" || v.void == "refused") }
 func open(v *version) bool     { return v.state == "waiting" || v.state == "lost" }
+func rejected(v *version) bool { return v.refused }
 func expected(v *version) bool { return open(v) && v.cancelledBy == "" }
 
 func (v *version) earlier(keep func(*version) bool) []*version {
@@ -86,19 +110,19 @@ func (v *version) sell() {
 		return
 	}
 	previous, current := last(v.earlier(bought)), last(v.earlier(live))
-	v.state = "bought"
+	v.state, v.boxes = "bought", make([]box, v.pieces)
 	if previous != nil && previous.heldBy == "operator" || current != nil && current.heldBy == "operator" {
 		v.heldBy, v.confirmed = "operator", true
 	}
 	for _, o := range []*version{previous, current} {
 		if o != nil && (live(o) || !o.replaced) {
-			o.replaced, o.voidedWithReplacement, o.leftAfter["replacement"] = true, false, false
+			o.replaced, o.voidedWithReplacement = true, false
 		}
 	}
-	// A parcel that has left keeps its label, unless the caller has clearly meant that one.
+	// With another label in between, the caller may not mean a parcel that has left.
 	if v.voidPrevious && current != nil && (current.void == "" || current.spared) && (!current.scanned || current == last(where(v.versions[:v.number-1], bought))) {
 		current.void, current.spared, v.everStopped = "voiding", false, true
-		current.voidedWithReplacement, current.leftAfter["void"] = true, false
+		current.voidedWithReplacement, current.implied, current.leftAfter["void"] = true, true, false
 	}
 }
 
@@ -115,17 +139,20 @@ func (v *version) cancel(by string) {
 		v.spared = true
 	case !v.scanned && (v.void == "" || by == "operator"):
 		v.askVoid(by)
-		v.onlyCancelAsked = true
+		v.implied = true
 	}
 }
 
 func (v *version) endVoid(result string) {
-	v.void, v.onlyCancelAsked, v.endedStops["void_refused"] = result, false, result == "refused"
+	v.void, v.implied, v.endedStops["void_refused"] = result, false, result == "refused"
 	v.events = append(v.events, map[string]string{"voided": "label.voided", "refused": "label.void_refused"}[result])
 }
 
 func (v *version) askVoid(by string) {
-	v.onlyCancelAsked, v.everStopped = false, true
+	if v.implied { // The request takes the void over.
+		v.voidedWithReplacement, v.leftAfter["void"] = false, false
+	}
+	v.implied, v.everStopped = false, true
 	if again := v.void == "refused" && (by == "operator" || v.spared); v.void != "" && !again {
 		return
 	}
@@ -135,13 +162,13 @@ func (v *version) askVoid(by string) {
 	v.void, v.spared, v.voidedWithReplacement, v.leftAfter["void"] = "voiding", false, false, false
 }
 
-// scan is the first that Waybill learns of the parcel's departure. If the news is late, the parcel left soon after its purchase.
-// It had then left before any replacement. Someone who has cancelled or voided it must still hear that they came too late.
-func (v *version) scan(late bool) {
+// scan is the first that Waybill learns of the parcel's departure, which may have been at any earlier moment. Someone who has
+// cancelled or voided it since must still hear that they came too late.
+func (v *version) scan(at moment) {
 	v.scanned = true
+	v.leftAfter["any"] = at.mustStay
 	v.leftAfter["cancellation"] = v.cancelledBy != ""
 	v.leftAfter["void"] = v.void != "" && !v.voidedWithReplacement
-	v.leftAfter["replacement"] = v.replaced && !late
 }
 
 func (v *version) release(by string) {
@@ -189,7 +216,10 @@ func (v *version) needsConfirmation() []string {
 	for _, o := range v.earlier(bought) {
 		heldBefore = heldBefore && !o.confirmed || o.heldBy != "" || o.endedStops["hold_released"]
 	}
-	reasons := map[string]bool{"earlier_held": heldBefore && !v.confirmed, "later_voided": len(v.later(bought)) > len(v.seen)}
+	reasons := map[string]bool{
+		"earlier_held": heldBefore && !v.confirmed, "later_voided": len(v.later(bought)) > len(v.seen),
+		"replacement_failed": len(v.later(rejected)) > len(v.seenRefusals),
+	}
 	maps.Copy(reasons, v.endedStops)
 	return names(reasons)
 }
@@ -202,18 +232,26 @@ func (v *version) ships() bool {
 
 func (v *version) unconfirmed() bool { return v.needsConfirmation() != nil && !v.scanned }
 
+func (v *version) mustStay() bool { return !v.ships() || v.needsConfirmation() != nil }
+
+func (v *version) mayLeave() bool { return bought(v) && !v.mustStay() && !v.scanned }
+
+func (v *version) anyBox(is func(box) bool) bool { return slices.ContainsFunc(v.boxes, is) }
+
+func (v *version) fetched() bool { return !v.anyBox(func(b box) bool { return !b.fetched }) }
+
 func (v *version) joinsWave() bool {
-	return v.ships() && !v.unconfirmed() && !v.scanned && !v.printed && !v.inWave
+	return v.mayLeave() && !v.inWave && v.anyBox(func(b box) bool { return !b.recorded })
 }
 
 func (v *version) stopped() bool { return !v.prints() || v.cancelled() }
 
-func (v *version) toPull() bool { return v.printed && !v.scanned && !v.pulled && v.stopped() }
+func (v *version) toPull() bool {
+	return (v.printed && !v.pulled || v.anyBox(func(b box) bool { return b.fetched })) && !v.scanned && v.stopped()
+}
 
-// left does not depend on a print in the console, because callers print too.
 func (v *version) left() bool {
-	disregarded := v.leftAfter["cancellation"] || v.leftAfter["void"] && !live(v) || v.leftAfter["replacement"]
-	return v.scanned && !v.acknowledged && (v.stopped() && disregarded || v.heldBy != "" && !v.replaced)
+	return v.scanned && !v.acknowledged && (v.leftAfter["any"] || v.leftAfter["cancellation"] || v.leftAfter["void"] && !live(v))
 }
 
 // status is what the console shows.

@@ -52,15 +52,19 @@ func TestEveryReaderAgreesWithTheModel(t *testing.T) {
 					w.step(p)
 				}
 				w.check()
-				if w.chance(4) || round == rounds-1 {
-					w.takeWave()
+				if w.chance(3) {
+					w.takeWave(w.chance(4))
+				}
+				for _, s := range where(w.stacks, func(*stack) bool { return w.chance(2) }) {
+					w.work(s, s.Fetched, true)
 				}
 				w.manifest(where(w.versions(bought), func(*version) bool { return w.chance(6) || round == rounds-1 }))
 			}
 			for _, v := range w.versions((*version).unconfirmed) {
 				w.confirm(v)
 			}
-			w.takeWave()
+			w.finishPrinting(true)
+			w.finishPrinting(false)
 			w.check()
 			w.checkErasure()
 		})
@@ -72,12 +76,14 @@ type warehouse struct {
 	t       *testing.T
 	rng     *rand.Rand
 	parcels []*parcel
+	stacks  []*stack
 	account *account
 
 	db         *pgxpool.Pool
 	box        *outbox.Outbox
 	orders     *order.Service
 	waves      wave.Service
+	fetches    *wave.Fetches
 	records    records.Store
 	buyer      *purchase.Worker
 	voider     *void.Voider
@@ -101,6 +107,7 @@ func newWarehouse(t *testing.T, seed uint64) *warehouse {
 	w := &warehouse{
 		t: t, rng: rand.New(rand.NewPCG(seed, 0)), db: db, box: box, orders: &order.Service{Outbox: box}, records: records.Store{DB: db},
 		waves:   wave.Service{DB: db, Printer: printing.New(db, document.NewStore(db, nil, time.Now))},
+		fetches: wave.NewFetches(db, zap.NewNop()),
 		account: &account{voided: map[string]bool{}, forms: map[string]int{}},
 		mirror:  map[uuid.UUID]labelRead{}, reads: map[uuid.UUID]labelRead{}, polledAt: time.Unix(0, 0),
 	}

@@ -15,6 +15,7 @@ import (
 	"waybill/order/printing"
 	"waybill/order/records"
 	"waybill/outbox/query"
+	"waybill/outbox/shippable"
 	"waybill/test/testdb"
 )
 
@@ -97,6 +98,7 @@ func (w *warehouse) checkLabels() {
 			require.Greater(w.t, l.Revision, before.Revision, v)
 		}
 		w.reads[l.ID] = want
+		require.Equal(w.t, v.mustStay(), testdb.Value[bool](w.t, w.db, `SELECT `+shippable.StoppedAt("l", "now()")+` IS TRUE FROM labels AS l WHERE label_id = $1`, l.ID), v)
 		require.Equal(w.t, v.void == "voided", w.account.voided[l.TrackingNo], "void at the carrier: %s", v)
 		require.Equal(w.t, v.manifested, w.account.forms[l.TrackingNo] > 0, "on a form: %s", v)
 		require.LessOrEqual(w.t, w.account.forms[l.TrackingNo], 1, v)

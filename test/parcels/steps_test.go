@@ -2,7 +2,6 @@ package parcels
 
 import (
 	"cmp"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -13,8 +12,7 @@ import (
 	"github.com/stretchr/testify/require"
 
 	"waybill/carrier"
-	"waybill/order/printing"
-	"waybill/order/wave"
+	"waybill/internal/columns"
 	"waybill/outbox/accept"
 	"waybill/outbox/jobs"
 	"waybill/outbox/manifest"
@@ -52,7 +50,7 @@ func (w *warehouse) actions() []action {
 	return []action{
 		{"order after", 7, func(v *version) bool { return v == last(v.versions) && !open(v) }, func(v *version) { w.orderAny(v.parcel) }},
 		{"sell", 8, open, w.sell},
-		{"refuse", 4, waiting, func(v *version) { v.state = "ended"; w.call(v, carrier.Rejected) }},
+		{"refuse", 4, waiting, w.refuse},
 		{"lose", 4, waiting, func(v *version) { v.state = "lost"; w.call(v, carrier.Unknown) }},
 		{"caller cancels", 2, always, func(v *version) { w.cancel(v, "caller") }},
 		{"operator cancels", 2, func(v *version) bool { return !bought(v) && v.cancelledBy == "" }, func(v *version) { w.cancel(v, "operator") }},
@@ -68,8 +66,10 @@ func (w *warehouse) actions() []action {
 		{"operator releases", 2, held, func(v *version) { w.release(v, "operator") }},
 		{"scan", 1, unscanned, w.scan},
 		{"scan a stopped", 2, func(v *version) bool { return unscanned(v) && !v.ships() }, w.scan},
-		{"scan late", 1, unscanned, w.scanLate},
+		{"scan late", 2, unscanned, w.scanLate},
 		{"print", 1, (*version).prints, w.print},
+		{"print a piece", 1, (*version).prints, w.printPiece},
+		{"fetch", 2, (*version).prints, w.fetch},
 		{"confirm", 4, (*version).unconfirmed, w.confirm},
 		{"pull", 1, (*version).toPull, w.pull},
 		{"acknowledge", 1, func(v *version) bool { return v.scanned || v.toPull() }, w.acknowledge},
@@ -80,6 +80,7 @@ func (w *warehouse) actions() []action {
 func (w *warehouse) step(p *parcel) {
 	if len(p.versions) == 0 {
 		w.orderAny(p)
+		w.remember(p)
 		return
 	}
 	var possible []action
@@ -93,11 +94,20 @@ func (w *warehouse) step(p *parcel) {
 	v := candidates[max(w.rng.IntN(len(candidates)), w.rng.IntN(len(candidates)))]
 	p.steps = append(p.steps, fmt.Sprint(a.name, " ", v.number))
 	a.do(v)
+	w.remember(p)
+}
+
+// remember adds the present moment to the past of a parcel's labels.
+func (w *warehouse) remember(p *parcel) {
+	now := testdb.Value[time.Time](w.t, w.db, `SELECT now()`)
+	for _, v := range where(p.versions, bought) {
+		v.past = append(v.past, moment{now, v.mustStay()})
+	}
 }
 
 func (w *warehouse) orderAny(p *parcel) {
 	v := &version{parcel: p, pieces: cmp.Or(last(p.versions), &version{pieces: 1}).pieces, isReturn: w.chance(6), voidPrevious: len(p.versions) > 0 && w.chance(2)}
-	if w.chance(6) {
+	if w.chance(3) {
 		v.pieces = min(v.pieces+1, maxPieces)
 	}
 	p.steps = append(p.steps, fmt.Sprint(v.pieces, " pieces ", names(map[string]bool{"return": v.isReturn, "void_previous": v.voidPrevious})))
@@ -143,6 +153,11 @@ func (w *warehouse) call(v *version, outcome carrier.Outcome) {
 	}
 }
 
+func (w *warehouse) refuse(v *version) {
+	v.state, v.refused, v.everStopped = "ended", true, true
+	w.call(v, carrier.Rejected)
+}
+
 func (w *warehouse) sell(v *version) {
 	if v.state == "lost" {
 		testdb.Exec(w.t, w.db, `UPDATE label_intents SET not_before = NULL, last_call_until = first_called_at WHERE intent_id = $1`, v.intentID)
@@ -180,7 +195,7 @@ func (w *warehouse) void(v *version, by string) {
 func (w *warehouse) decideVoid(v *version, response carrier.VoidResult) {
 	w.account.voidResult, w.account.hasParcel = response, v.scanned
 	require.NoError(w.t, w.voider.Work(w.t.Context(), job(jobs.VoidLabel{LabelID: v.labelID, Carrier: "sim"})), v)
-	if v.spared = v.scanned && v.onlyCancelAsked; v.spared || v.scanned && response == nothingToRefund {
+	if v.spared = v.scanned && v.implied; v.spared || v.scanned && response == nothingToRefund {
 		response = refused
 	}
 	v.endVoid(string(response.State))
@@ -198,38 +213,47 @@ func (w *warehouse) release(v *version, by string) {
 	v.release(by)
 }
 
-func (w *warehouse) scan(v *version)     { w.recordScan(v, false) }
-func (w *warehouse) scanLate(v *version) { w.recordScan(v, true) }
-
-// recordScan gives some scans no time, as carriers do that report only a local one.
-func (w *warehouse) recordScan(v *version, late bool) {
-	wasToPull := v.toPull()
-	testdb.Exec(w.t, w.db, `INSERT INTO label_tracking (label_id, carrier, caller_id, ship_date, ships_at, rank) VALUES ($1, 'sim', $2, now(), now(), 1)`, v.labelID, callerID)
-	testdb.Exec(w.t, w.db, `
-		UPDATE label_tracking AS lt SET state = 'scanned', scan_recorded_at = now(), scanned_at = CASE WHEN $2 THEN l.bought_at WHEN $3 THEN now() END
-		FROM labels AS l WHERE l.label_id = $1 AND lt.label_id = $1`, v.labelID, late, w.chance(2))
-	v.scan(late)
-	require.True(w.t, !wasToPull || v.left() || late && v.replaced, "a scan has taken a box off both lists: %s", v)
+// scan gives some scans no time, as carriers do that report only a local one.
+func (w *warehouse) scan(v *version) {
+	now, wasToPull := moment{mustStay: v.mustStay()}, v.toPull()
+	if w.chance(2) {
+		now.at = testdb.Value[time.Time](w.t, w.db, `SELECT now()`)
+	}
+	w.recordScan(v, now)
+	require.True(w.t, !wasToPull || v.left(), "a scan has taken a box off both lists: %s", v)
 }
 
-func (w *warehouse) print(v *version) {
-	j := wave.Job{Intents: []uuid.UUID{v.intentID}, Format: carrier.ZPL, Reprint: true, Warned: true}
-	require.NoError(w.t, w.waves.Print(w.t.Context(), j, func(carrier.Document) {}), v)
-	v.printed, v.pulled = true, false
+func (w *warehouse) scanLate(v *version) {
+	i := w.rng.IntN(len(v.past))
+	v.steps = append(v.steps, fmt.Sprint(len(v.past)-1-i, " steps ago"))
+	w.recordScan(v, v.past[i])
+}
+
+func (w *warehouse) recordScan(v *version, at moment) {
+	testdb.Exec(w.t, w.db, `INSERT INTO label_tracking (label_id, carrier, caller_id, ship_date, ships_at, rank) VALUES ($1, 'sim', $2, now(), now(), 1)`, v.labelID, callerID)
+	testdb.Exec(w.t, w.db, `UPDATE label_tracking SET state = 'scanned', scan_recorded_at = now(), scanned_at = $2 WHERE label_id = $1`,
+		v.labelID, columns.NullIfZero(at.at))
+	v.scan(at)
 }
 
 func (w *warehouse) confirm(v *version) {
 	w.ok(w.waves.Confirm(w.t.Context(), []uuid.UUID{v.intentID}))
-	v.confirmed, v.seen = true, v.later(bought)
+	v.confirmed, v.seen, v.seenRefusals = true, v.later(bought), v.later(rejected)
 	clear(v.endedStops)
 	if v.pulled { // Its box needs a new printout.
 		v.printed, v.pulled = false, false
+		for i := range v.boxes {
+			v.boxes[i].recorded, v.boxes[i].printouts = false, 0
+		}
 	}
 }
 
 func (w *warehouse) pull(v *version) {
 	w.ok(w.waves.MarkPulled(w.t.Context(), []uuid.UUID{v.intentID}))
 	v.pulled = true
+	for i := range v.boxes {
+		v.boxes[i].fetched = false
+	}
 }
 
 func (w *warehouse) acknowledge(v *version) {
@@ -237,23 +261,6 @@ func (w *warehouse) acknowledge(v *version) {
 	require.NoError(w.t, err)
 	require.Equal(w.t, v.left(), n == 1, v)
 	v.acknowledged = v.acknowledged || v.left()
-}
-
-func (w *warehouse) takeWave() {
-	var taken wave.Wave
-	no, err := w.waves.Take(w.t.Context(), wave.Filter{}, wave.Kind{Format: carrier.ZPL, DPI: printing.DefaultDPI}, uuid.New().String(), "supervisor")
-	if !errors.Is(err, wave.ErrEmpty) {
-		require.NoError(w.t, err)
-		taken, err = w.waves.Get(w.t.Context(), no)
-		require.NoError(w.t, err)
-		j := wave.Job{Intents: taken.Intents, Format: carrier.ZPL, Wave: true, Warned: true}
-		require.NoError(w.t, w.waves.Print(w.t.Context(), j, func(carrier.Document) {}))
-	}
-	w.requireListed("in the wave", taken.Intents, (*version).joinsWave)
-	for _, v := range w.versions((*version).joinsWave) {
-		w.requireNotCancelled(v)
-		v.inWave, v.printed = true, true
-	}
 }
 
 // requireNotCancelled checks the model itself. Once a supervisor has cancelled a purchased order, only a later order may leave.

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"sync"
 
 	"github.com/jackc/pgx/v5/pgxpool"
 	"github.com/prometheus/client_golang/prometheus"
@@ -25,6 +26,7 @@ import (
 	"waybill/order/printing"
 	"waybill/order/records"
 	"waybill/order/settlement"
+	"waybill/order/wave"
 	"waybill/outbox"
 	"waybill/reconcile/books"
 	"waybill/reconcile/evaluate"
@@ -122,6 +124,12 @@ func (c serveCommand) serve(
 		return fmt.Errorf("opening the pool for reports: %w", err)
 	}
 	defer reports.Close()
+	fetches := wave.NewFetches(pool, logger)
+	recording, stopRecording := context.WithCancel(alive)
+	var recorder sync.WaitGroup
+	recorder.Go(func() { fetches.Run(recording) })
+	defer recorder.Wait()
+	defer stopRecording()
 	cfg := httpapi.Config{
 		Books: books.Books{
 			DB: reports, Evaluator: &evaluate.Service{Config: pool.Config().ConnConfig}, Turns: books.NewTurns(reports), Now: p.Now,
@@ -133,6 +141,7 @@ func (c serveCommand) serve(
 			Orders:     &order.Service{Outbox: box, Carriers: member.Carriers, Logger: logger, Now: p.Now},
 			Keys:       caller.New(pool, p.Now),
 			Carriers:   member.Carriers,
+			Fetches:    fetches,
 			CallerRate: c.CallerRate,
 			MaxWaiting: c.MaxWaiting,
 			Ready:      service.NewReadiness(probe.Check, p.Now),
