@@ -139,6 +139,7 @@ func (c *Console) routes() []route {
 
 		{get, "/doubt", viewer, c.listDoubts, false},
 		{get, "/doubt/{id}", viewer, c.showDoubt, false},
+		{post, "/doubt/{id}", operator, c.showDoubt, false}, // A review leads back to its form, with the input.
 		{get, "/doubt/document/{id}", operator, c.serveKeptDocument, false},
 		{post, "/doubt/review", operator, c.correctable(c.reviewSettlements), false},
 		{post, "/doubt/settle", operator, c.correctable(c.once(c.settle)), false},

@@ -65,6 +65,8 @@ var knownErrors = []struct {
 	{audit.ErrReason, http.StatusBadRequest, ""},
 	{wave.ErrNotFound, http.StatusNotFound, ""},
 	{wave.ErrEmpty, http.StatusConflict, ""},
+	{wave.ErrNothingLeft, http.StatusConflict, ""},
+	{wave.ErrChanged, http.StatusConflict, ""},
 	{printing.ErrInvalid, http.StatusBadRequest, ""},
 	{printing.ErrBusy, http.StatusTooManyRequests, "Other labels are being printed. Try again in a moment."},
 	{printing.ErrUnavailable, http.StatusServiceUnavailable, "The labels could not be read in time, so nothing was printed. Try again."},

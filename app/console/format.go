@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"html/template"
 	"net/url"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -12,6 +13,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/carrier/invoice"
+	"waybill/order/records"
 	"waybill/reconcile"
 	"waybill/reconcile/books"
 	"waybill/reconcile/books/ledger"
@@ -34,6 +36,7 @@ func (c *Console) templateFuncs() template.FuncMap {
 		"leftOff":   func(code string) string { return capitalize(cmp.Or(leftOffReasons[code], words(code))) },
 		"status":    statusName, "statusNote": statusNote, "measures": measures, "weight": weight,
 		"caution":   func(code string) string { return cautions[code] },
+		"backward":  slices.Backward[[]records.Parcel],
 		"inc":       func(i int) int { return i + 1 },
 		"overdue":   books.IsOverdue,
 		"fieldName": fieldName,

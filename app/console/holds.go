@@ -3,12 +3,9 @@ package console
 import (
 	"cmp"
 	"errors"
-	"net/http"
 	"strconv"
 	"uuid"
 
-	"waybill/order/records"
-	"waybill/outbox/query"
 	"waybill/outbox/revise"
 	"waybill/storage/audit"
 )
@@ -51,37 +48,4 @@ func (c *Console) releaseLabels(r *request) (string, error) {
 		return "", errStale
 	}
 	return "Released " + count(released, "label") + "." + c.nameOrders(r, skipped), nil
-}
-
-// heldLabel is a label, its parcel, and the decision that put it on hold, if that is on record.
-type heldLabel struct {
-	query.Label
-	Order records.Parcel
-	Hold  records.Change
-}
-
-// renderBlockingHolds lists the holds that prevent an account's manifest, with a form that releases them.
-func (c *Console) renderBlockingHolds(r *request, account string, ids []uuid.UUID) error {
-	labels := make([]heldLabel, min(len(ids), maxListedLabels))
-	parcels, err := c.Records.OfLabels(r.Context(), ids[:len(labels)])
-	if err != nil {
-		return err
-	}
-	for i := range labels {
-		labels[i].Order = parcels[ids[i]]
-		if labels[i].Label, err = c.Outbox.AnyLabel(r.Context(), ids[i]); err != nil {
-			return err
-		}
-		changes, err := c.Records.Changes(r.Context(), labels[i].IntentID)
-		if err != nil {
-			return err
-		}
-		for _, change := range changes {
-			if change.Kind == "hold" {
-				labels[i].Hold = change
-			}
-		}
-	}
-	r.status = http.StatusConflict
-	return c.render(r, "holds", "Holds prevent this manifest", data{"Account": account, "Labels": labels, "Total": len(ids)})
 }

@@ -40,6 +40,7 @@ func (c *Console) listKeys(r *request) error {
 		return err
 	}
 	var keys []apiKey
+	var admins []string
 	for _, info := range all {
 		key := apiKey{info, "active"}
 		if info.RevokedAt != nil {
@@ -47,11 +48,14 @@ func (c *Console) listKeys(r *request) error {
 		} else if info.ExpiresAt != nil && !info.ExpiresAt.After(r.now) {
 			key.State = "expired"
 		}
+		if key.State == "active" && slices.Contains(info.Scopes, caller.Admin) {
+			admins = append(admins, info.ID)
+		}
 		if key.State == "active" || r.field("state") == "all" {
 			keys = append(keys, key)
 		}
 	}
-	return c.renderAdmin(r, "keys", "API keys", data{"Keys": keys})
+	return c.renderAdmin(r, "keys", "API keys", data{"Keys": keys, "Admins": admins})
 }
 
 func (c *Console) showKeyForm(r *request) error {

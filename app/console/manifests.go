@@ -31,6 +31,7 @@ type handover struct {
 	records.Backlog
 	OpenVoids       int64
 	NoLabel, OnHold int
+	Unconfirmed     int
 
 	// ToPrint counts those of the unprinted labels that the pickup on PickupDate should take.
 	Unprinted  wave.Unprinted
@@ -135,10 +136,10 @@ func (c *Console) showEndOfDay(r *request) error {
 	noLabel, noLabelErr := c.Records.Tally(ctx, records.NoLabel, time.Time{})
 	onHold, onHoldErr := c.Records.Tally(ctx, records.OnHold, time.Time{})
 	unprinted, unprintedErr := c.Waves.Unprinted(ctx, c.accountIDs())
-	notReplaced, notReplacedErr := c.Records.Tally(ctx, records.ReplacementFailed, time.Time{})
+	unconfirmed, unconfirmedErr := c.Records.Tally(ctx, records.Unconfirmed, time.Time{})
 	dock, dockErr := c.dockLists(r)
 	noDocument, noDocumentErr := c.Records.OverdueDocuments(ctx)
-	if err := cmp.Or(noDocumentErr, dockErr, notReplacedErr, groupsErr, backlogErr, voidsErr, noLabelErr, onHoldErr, unprintedErr, err); err != nil {
+	if err := cmp.Or(noDocumentErr, dockErr, unconfirmedErr, groupsErr, backlogErr, voidsErr, noLabelErr, onHoldErr, unprintedErr, err); err != nil {
 		return err
 	}
 	var accounts []handover
@@ -148,7 +149,7 @@ func (c *Console) showEndOfDay(r *request) error {
 		h := handover{ID: id, Name: name, Backlog: backlogs[id], OpenVoids: voids[id], NoLabel: noLabel.ByAccount[id], OnHold: onHold.ByAccount[id]}
 		_, h.TakesManifests = connector.Manifester(adapter)
 		h.Days, h.Late = shipDays(ready.Groups, name), shipDays(ready.PastDeadline, name)
-		h.Unprinted = unprinted[id]
+		h.Unprinted, h.Unconfirmed = unprinted[id], unconfirmed.ByAccount[id]
 		h.countToPrint(day.String(), r.today().String())
 		h.addUngrouped(ready.Ungrouped)
 		accounts = append(accounts, h)
@@ -159,7 +160,7 @@ func (c *Console) showEndOfDay(r *request) error {
 	}
 	return c.render(r, "manifests", "End of day", data{
 		"Accounts": accounts, "Capped": capped, "Page": page,
-		"NoLabel": noLabel, "OnHold": onHold, "Dock": dock, "NotReplaced": notReplaced.Total, "NoDocument": noDocument,
+		"NoLabel": noLabel, "OnHold": onHold, "Dock": dock, "NoDocument": noDocument,
 	})
 }
 
@@ -169,11 +170,14 @@ func (c *Console) createManifest(r *request) error {
 	if r.field("nonce") == "" {
 		return errMalformed
 	}
-	m, _, err := c.Orders.Manifests().Create(r.Context(), allCallers, manifest.Request{
-		Key: "console:" + derive(id+" "+date, r.field("nonce")), Carrier: c.Carriers.Name(id), ShipDate: date,
-	})
-	if refusal, ok := errors.AsType[*problem.Error](err); ok && len(refusal.Held) > 0 {
-		return c.renderBlockingHolds(r, c.Carriers.Name(id), refusal.Held)
+	request := manifest.Request{Key: "console:" + derive(id+" "+date, r.field("nonce")), Carrier: c.Carriers.Name(id), ShipDate: date}
+	m, _, err := c.Orders.Manifests().Create(r.Context(), allCallers, request)
+	if stopped := stoppedLabels(err); stopped != nil && r.field("include") == stopped.digest() {
+		request.IncludeStopped = stopped.ids()
+		m, _, err = c.Orders.Manifests().Create(r.Context(), allCallers, request)
+	}
+	if stopped := stoppedLabels(err); stopped != nil {
+		return c.renderStopped(r, request.Carrier, stopped)
 	}
 	if err != nil {
 		return err
@@ -219,8 +223,9 @@ func (c *Console) showManifest(r *request) error {
 	}
 	// End of day does not count a label that needs no manifest as left off, so this page lists such labels separately.
 	leftOff, leftOffErr := c.listLeftOff(r, &m, true)
-	exempt, err := c.listLeftOff(r, &m, false)
-	if err := cmp.Or(leftOffErr, err); err != nil {
+	exempt, exemptErr := c.listLeftOff(r, &m, false)
+	stopped, err := c.Records.StoppedOnManifest(r.Context(), m.ID, maxListedLabels)
+	if err := cmp.Or(leftOffErr, exemptErr, err); err != nil {
 		return err
 	}
 	for i := range m.Batches {
@@ -228,7 +233,7 @@ func (c *Console) showManifest(r *request) error {
 			m.Batches[i].CarrierMessage = ""
 		}
 	}
-	return c.render(r, "manifest", "Manifest", data{"M": &m, "LeftOff": leftOff, "Exempt": exempt})
+	return c.render(r, "manifest", "Manifest", data{"M": &m, "LeftOff": leftOff, "Exempt": exempt, "Stopped": stopped})
 }
 
 // manifestError replaces the message about orders and labels.

@@ -20,7 +20,7 @@ const (
 
 // findOrders returns the intents that the request's filter selects, or limit+1 of them if there are more.
 func (c *Console) findOrders(r *request, limit int) ([]uuid.UUID, error) {
-	f, err := r.orderFilter()
+	f, err := c.orderFilter(r)
 	if err != nil {
 		return nil, err
 	}
@@ -39,6 +39,9 @@ func (c *Console) exportOrders(r *request) error {
 	}
 	if len(ids) > maxExport {
 		return invalid("An export has at most %s rows, and more orders match. Choose fewer days, or add a filter.", number(maxExport))
+	}
+	if err := c.Records.AuditExport(r.Context(), len(ids)); err != nil {
+		return err
 	}
 	return r.download("orders.csv", func(w io.Writer) error {
 		out := csv.NewWriter(w)

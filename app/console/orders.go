@@ -16,6 +16,8 @@ import (
 	"waybill/carrier"
 	"waybill/carrier/catalog"
 	"waybill/order"
+	"waybill/order/fleet"
+	"waybill/order/printing"
 	"waybill/order/records"
 	"waybill/outbox/machine"
 	"waybill/outbox/problem"
@@ -142,9 +144,18 @@ func (c *Console) showOrder(r *request) error {
 	}
 	earlier, later := parcels[this].ValidVersions(parcels)
 	stoppable := p.State == machine.Purchased && !p.Archived && label.Standing.CanStopParcel() && label.VoidState != void.Voided && !parcels[this].Scanned
+	var noWorker bool
+	if p.FinishedAt == nil && p.Waiting.Reason == "" {
+		running, err := c.Lookups.Processes(r.Context())
+		if err != nil {
+			return err
+		}
+		noWorker = !running.Has(fleet.Worker)
+	}
 	return c.render(r, "order", "Order "+p.Parcel.Order(), data{
 		"P": &p, "This": parcels[this], "Earlier": earlier, "Later": later, "Parcels": parcels, "Label": label, "Query": r.filterQuery(),
 		"Stoppable": stoppable, "Remaining": remainingLabel(earlier), "Verdict": verdictOf(parcels[this], label),
+		"Piece": r.integer("piece"), "NoWorker": noWorker, "ClosesWholeDay": c.closesWholeDay(p.Carrier),
 	})
 }
 
@@ -215,7 +226,7 @@ func (c *Console) document(r *request, l query.Label, no int) (carrier.Document,
 	return c.Outbox.Documents.Form(r.Context(), l.CallerID, l.ID, no)
 }
 
-// serveDocument previews a document for GET. For POST, it also records the label as printed.
+// serveDocument previews a document for GET. For POST, it also records the piece as printed.
 func (c *Console) serveDocument(r *request) error {
 	no, err := strconv.ParseUint(r.PathValue("no"), 10, 16)
 	if err != nil {
@@ -229,17 +240,18 @@ func (c *Console) serveDocument(r *request) error {
 	if err != nil {
 		return err
 	}
-	if r.Method == http.MethodPost {
+	name, piece := label.TrackingNo, 1
+	if further := int(no) - document.PieceFile(2) + 2; further >= 2 {
+		name, piece = fmt.Sprintf("%s-piece-%d", name, further), further
+	} else if no > 0 {
+		name, piece = fmt.Sprintf("%s-form-%d", name, no), 0
+	}
+	if r.Method == http.MethodPost && piece > 0 {
 		job := r.printJob([]uuid.UUID{label.IntentID})
-		if err := c.Waves.Record(r.Context(), job); err != nil {
+		if err := c.Waves.Record(r.Context(), job, printing.Piece{LabelID: label.ID, No: piece}); err != nil {
 			return c.explainPrint(r, job, err)
 		}
-	}
-	name := label.TrackingNo
-	if piece := int(no) - document.PieceFile(2) + 2; piece >= 2 {
-		name += fmt.Sprintf("-piece-%d", piece)
-	} else if no > 0 {
-		name += fmt.Sprintf("-form-%d", no)
+		r.announcePrint()
 	}
 	r.sendDocument(name, doc)
 	return nil

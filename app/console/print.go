@@ -33,7 +33,7 @@ func (r *request) selectedIDs() ([]uuid.UUID, error) {
 func (r *request) printJob(intents []uuid.UUID) wave.Job {
 	return wave.Job{
 		Intents: intents, Format: carrier.Format(r.field("format")), Forms: r.field("forms") != "", Actor: r.user.Actor,
-		Reprint: r.field("reprint") != "", Warned: r.field("warned") != "",
+		Reprint: r.field("reprint") != "", Warned: r.field("warned") != "", Fetched: r.field("fetched") != "",
 	}
 }
 
@@ -65,11 +65,19 @@ func (c *Console) print(r *request, job wave.Job, name string) error {
 	}
 	return c.explainPrint(r, job, c.Waves.Print(r.Context(), job, func(doc carrier.Document) {
 		_ = http.NewResponseController(r.w).SetWriteDeadline(c.Now().Add(printDownloadTimeout)) // If unsupported, the server's applies.
+		r.announcePrint()
 		r.w.Header().Set("Content-Type", doc.Format.ContentType())
 		r.w.Header().Set("Content-Length", strconv.Itoa(len(doc.Content)))
 		r.w.Header().Set("Content-Disposition", fmt.Sprintf(`attachment; filename="%s.%s"`, name, doc.Format))
 		_, _ = r.w.Write(doc.Content) // The browser may have gone.
 	}))
+}
+
+// announcePrint sets the cookie by which console.js learns that a download has been recorded, so that it can update the open page.
+func (r *request) announcePrint() {
+	http.SetCookie(r.w, &http.Cookie{ //nolint:gosec // G124: the script must read it, and it holds no secret.
+		Name: "waybill_printed", Value: uuid.New().String(), Path: root, MaxAge: int(printDownloadTimeout.Seconds()), SameSite: http.SameSiteStrictMode,
+	})
 }
 
 // explainPrint shows the labels of a refused job that cannot be printed, were printed before or need a check, and offers to
@@ -79,19 +87,19 @@ func (c *Console) explainPrint(r *request, job wave.Job, err error) error {
 	if !ok {
 		return err
 	}
-	parcels, err := c.Records.Load(r.Context(), job.Intents, false)
+	parcels, err := c.Records.Load(r.Context(), refusal.Intents, false)
 	if err != nil {
 		return err
 	}
 	var leftOut, repeats, others, printable, otherFormat []records.Parcel
-	for _, p := range slices.Backward(parcels) {
+	for _, p := range parcels {
 		if slices.Contains(refusal.Incompatible, p.ID) && p.ZPL != (job.Format == carrier.ZPL) && !job.Forms {
 			otherFormat = append(otherFormat, p)
 		}
 		switch {
 		case refusal.Problems[p.ID] != "":
 			leftOut = append(leftOut, p)
-		case p.Printed() && !job.OnlyForms:
+		case p.Printed() && !job.OnlyForms && !job.Wave:
 			repeats, printable = append(repeats, p), append(printable, p)
 		default:
 			others, printable = append(others, p), append(printable, p)

@@ -6,10 +6,13 @@ import (
 	"crypto/cipher"
 	"crypto/sha256"
 	"encoding/base64"
+	"errors"
 	"net/http"
 	"net/url"
 	"regexp"
 	"slices"
+	"strconv"
+	"strings"
 	"time"
 	"unicode/utf8"
 
@@ -19,6 +22,8 @@ import (
 
 // maxSearch leaves room for the text of a 2D barcode.
 const maxSearch = 1000
+
+var errReversedDays = invalid("The first day is after the last day.")
 
 var findingID = regexp.MustCompile(`^F-[0-9a-f]{20}$`)
 
@@ -68,10 +73,10 @@ func (r *request) filterQuery() url.Values {
 }
 
 // orderFilter reads the list's parameters. The plain parameter q, for links from other systems, finds no recipients.
-func (r *request) orderFilter() (records.Filter, error) {
-	f := records.Filter{
-		View: records.View(r.field("view")), Account: r.field("carrier"), Shop: r.field("shop"),
-		Text: r.field("q"), Partial: true, Customers: r.role.has(support),
+func (c *Console) orderFilter(r *request) (f records.Filter, err error) {
+	f = records.Filter{View: records.View(r.field("view")), Account: r.field("carrier"), Text: r.field("q"), Partial: true, Customers: r.role.has(support)}
+	if f.Shop, err = c.Records.Shop(r.Context(), r.field("shop")); err != nil {
+		return f, err
 	}
 	if r.field("s") != "" {
 		sealed, decodeErr := base64.RawURLEncoding.DecodeString(r.field("s"))
@@ -93,7 +98,7 @@ func (r *request) orderFilter() (records.Filter, error) {
 		f.To = (to + 1).Start(r.now.Location())
 	}
 	if to != 0 && from > to {
-		return f, invalid("The first day is after the last day.")
+		return f, errReversedDays
 	}
 	return f, nil
 }
@@ -108,7 +113,10 @@ type extras struct {
 }
 
 func (c *Console) listOrders(r *request) error {
-	f, err := r.orderFilter()
+	f, err := c.orderFilter(r)
+	if errors.Is(err, errReversedDays) && r.report(err) {
+		return c.renderOrders(r, f, records.Page[records.Parcel]{}, extras{})
+	}
 	if err != nil {
 		return err
 	}
@@ -131,32 +139,49 @@ func (c *Console) listOrders(r *request) error {
 		if err := cmp.Or(exactErr, err); err != nil {
 			return err
 		}
-		if target := r.onlyResult(f.Text, page.Items, exact.Items, m); target != "" {
+		if target, err := c.onlyResult(r, f.Text, page.Items, exact.Items, m); err != nil {
+			return err
+		} else if target != "" {
 			return r.redirect(target)
 		}
 		if len(exact.Items) < len(page.Items) {
 			m.Exact = exact.Items
 		}
 	}
+	return c.renderOrders(r, f, page, m)
+}
+
+func (c *Console) renderOrders(r *request, f records.Filter, page records.Page[records.Parcel], m extras) error {
+	filters := r.filterQuery()
+	for _, name := range []string{"q", "s", "list"} {
+		filters.Del(name)
+	}
 	return c.render(r, "orders", "Orders", data{
 		"Page": page, "Search": f.Text, "Matches": m, "Query": r.filterQuery(), "TooShort": f.Text != "" && !records.Searchable(f.Text),
 		"Views": options(string(f.View), orderViews...), "Accounts": c.accountOptions(f.Account), "NoLabelDays": records.NoLabelDays,
+		"Filtered": len(filters) > 0, "SearchedRecipients": f.SearchPersonal,
 	})
 }
 
-// onlyResult returns the page that a search without filters clearly asks for, or "".
-func (r *request) onlyResult(text string, found, exact []records.Parcel, m extras) string {
+// onlyResult returns the page that a search without filters clearly asks for, or "". Only an exact identifier opens an order,
+// because a single partial match may be another customer's parcel.
+func (c *Console) onlyResult(r *request, text string, found, exact []records.Parcel, m extras) (string, error) {
 	switch results := len(found) + len(m.Invoices); {
 	case slices.ContainsFunc(filterFields, func(name string) bool { return r.field(name) != "" }):
-		return ""
-	case len(exact) == 1 && results > 1: // The order's page links to the other results.
-		return root + "/orders/" + exact[0].ID.String() + "?" + r.filterQuery().Encode()
-	case len(exact) == 1, results == 1 && len(found) == 1 && m.MissingSince == nil:
-		return root + "/orders/" + found[0].ID.String()
+	case len(exact) == 1:
+		query := url.Values{}
+		if results > 1 { // The order's page links to the other results.
+			query = r.filterQuery()
+		}
+		piece, err := c.Records.PieceNo(r.Context(), exact[0].ID, text)
+		if piece > 0 {
+			query.Set("piece", strconv.Itoa(piece))
+		}
+		return strings.TrimSuffix(root+"/orders/"+exact[0].ID.String()+"?"+query.Encode(), "?"), err
 	case results == 1 && len(found) == 0:
-		return invoiceLink(m.Invoices[0])
+		return invoiceLink(m.Invoices[0]), nil
 	case results == 0 && r.role.has(viewer) && findingID.MatchString(text):
-		return root + "/findings/" + text
+		return root + "/findings/" + text, nil
 	}
-	return ""
+	return "", nil
 }

@@ -57,8 +57,13 @@ func statusNote(p records.Parcel) string {
 		return delivery(p.Delivery)
 	case p.Status == "replaced":
 		return "Not voided"
-	case p.PrintedAt != nil && !p.Scanned:
+	case p.Scanned:
+	case p.PrintedHere() && len(p.Unprinted) > 0:
+		return count(len(p.Unprinted), "piece") + " not printed"
+	case p.PrintedHere():
 		return "Printed"
+	case p.FetchedAt != nil:
+		return "Fetched"
 	}
 	return ""
 }
@@ -76,10 +81,10 @@ func (c *Console) parcelProblems(r *request) (problems []parcelProblem, _ error)
 	}{
 		{records.Left, "bad", "stopped, but scanned by the carrier", "Each has left the warehouse. Ask the carrier to intercept it if it must not arrive.", false},
 		{records.NoLabel, "bad", "without a label", "Correct or cancel each order.", false},
-		{records.ReplacementFailed, "warn", "whose label could not be replaced", "The earlier label will ship unless you cancel its order.", false},
-		{records.ToPull, "bad", "to pull", "These labels were voided, cancelled or replaced after they were printed.", false},
+		{records.ReplacementFailed, "warn", "whose label could not be replaced", "Confirm the earlier label if it is still correct. Otherwise correct or cancel the order.", false},
+		{records.ToPull, "bad", "to pull", "These labels were voided, cancelled or replaced after they were printed or fetched.", false},
 		{records.Unconfirmed, "warn", "waiting for confirmation", "Waves leave these labels out until a supervisor confirms them.", false},
-		{records.OnHold, "info", "on hold", "Waves and manifests leave such labels out.", false},
+		{records.OnHold, "info", "on hold", "Keep these parcels back. Waves leave their labels out.", false},
 		{records.Exceptions, "warn", "with a delivery exception", "This includes parcels that are returned to the sender.", true},
 		{records.Stalled, "warn", "not moving", "The carrier has reported no scan for days.", true},
 	} {

@@ -37,13 +37,22 @@ var cautions = map[string]string{
 	"earlier_held":    "An earlier version was put on hold, but this label is not on hold. Check that the parcel may leave.",
 	"earlier_printed": "An earlier version was printed. Find the box, and remove the earlier label.",
 	"earlier_left":    "The parcel has already left with an earlier label. Unless the goods should be sent again, void this label.",
-	"later_failed":    "An attempt to replace this label failed. Check that the label is still correct.",
 	"later_cancelled": "A later version was cancelled. Check that this label is correct, and that its parcel should still ship.",
 	"later_voided":    "A later label was voided, so this one is current again. Check that it is correct, and that its parcel should still ship.",
 	"void_refused":    "The carrier refused to void this label. Check the carrier's reason, and that the parcel should still ship.",
 	"hold_released":   "An operator put this label on hold, and the application released it. Check that the parcel may leave.",
 	"being_replaced":  "A later version is being bought. You can print this label, but its parcel should wait for the new one.",
 	"cancelled":       "This parcel is cancelled and must not leave, although its label is not voided.",
+
+	"replacement_failed": "An attempt to replace this label failed, so its address or service may be out of date. Check that the label is still correct.",
+}
+
+// journeys are the verdicts on a parcel that was free to leave, by its status.
+var journeys = map[string]verdict{
+	"delivered": {Tone: "good", Title: "This parcel was delivered."},
+	"returned":  {Tone: "warn", Title: "The carrier is returning this parcel to its sender."},
+	"exception": {Tone: "warn", Title: "The carrier reports a problem with this parcel's delivery."},
+	"stalled":   {Tone: "warn", Title: "This parcel has left, but has stopped moving."},
 }
 
 // verdictOf judges a version of a parcel. The label is nil if the order has none.
@@ -77,6 +86,9 @@ func departure(p records.Parcel, obstacles []string) verdict {
 	if p.Status == string(shippable.Voided) {
 		obstacles = append(obstacles, "The carrier may bill, return or dispose of the parcel.")
 	}
+	if p.Left && len(obstacles) == 0 {
+		obstacles = append(obstacles, "When the carrier scanned it, it was on hold or waited for a confirmation or a replacement.")
+	}
 	if p.Left && !p.Acknowledged {
 		obstacles = append(obstacles, "Ask the carrier to intercept it if it must not arrive.")
 	}
@@ -85,6 +97,9 @@ func departure(p records.Parcel, obstacles []string) verdict {
 		return verdict{"bad", "This parcel has left, although it was stopped.", obstacles}
 	case len(obstacles) > 0:
 		return verdict{"warn", "This parcel had already left.", obstacles}
+	}
+	if journey, ok := journeys[p.Status]; ok {
+		return journey
 	}
 	return verdict{Tone: "info", Title: "This parcel has left."}
 }

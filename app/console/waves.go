@@ -3,13 +3,11 @@ package console
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strconv"
 	"time"
 
 	"waybill/carrier"
 	"waybill/order/printing"
-	"waybill/order/records"
 	"waybill/order/wave"
 	"waybill/storage/audit"
 )
@@ -17,20 +15,37 @@ import (
 // localMinute is the layout of a datetime-local input.
 const localMinute = "2006-01-02T15:04"
 
-func (r *request) waveFilter() wave.Filter {
-	return wave.Filter{Account: r.field("carrier"), Shop: r.field("shop")}
+func (c *Console) waveFilter(r *request) (f wave.Filter, err error) {
+	f.Account = r.field("carrier")
+	f.Shop, err = c.Records.Shop(r.Context(), r.field("shop"))
+	return f, err
+}
+
+// queue is the labels that an application has fetched, or those that none has.
+type queue struct {
+	Groups []wave.Group
+	Capped bool
+}
+
+func (c *Console) countQueue(r *request, f wave.Filter, fetched bool) (queue, error) {
+	groups, total, err := c.Waves.Queue(r.Context(), f, fetched)
+	return queue{groups, total == wave.MaxCounted}, err
 }
 
 func (c *Console) showQueue(r *request) error {
-	f := r.waveFilter()
-	groups, total, queueErr := c.Waves.Queue(r.Context(), f)
+	f, err := c.waveFilter(r)
+	if err != nil {
+		return err
+	}
+	fresh, freshErr := c.countQueue(r, f, false)
+	fetched, fetchedErr := c.countQueue(r, f, true)
 	waves, err := c.Waves.Recent(r.Context())
 	unreliable, unreliableErr := c.Waves.Unreliable(r.Context())
-	if err := cmp.Or(queueErr, unreliableErr, err); err != nil {
+	if err := cmp.Or(freshErr, fetchedErr, unreliableErr, err); err != nil {
 		return err
 	}
 	return c.render(r, "waves", "Print the next labels", data{
-		"Groups": groups, "Capped": total == wave.MaxCounted, "Waves": waves, "Max": printing.MaxLabels, "Days": records.RecentDays,
+		"Fresh": fresh, "Fetched": fetched, "Waves": waves, "Max": printing.MaxLabels,
 		"Accounts": c.accountOptions(f.Account), "Query": r.filterQuery(), "Unreliable": unreliable,
 	})
 }
@@ -41,53 +56,16 @@ func (c *Console) takeWave(r *request) error {
 	if err != nil || r.field("nonce") == "" {
 		return errMalformed
 	}
-	kind := wave.Kind{Format: carrier.Format(r.field("format")), DPI: int(dpi)}
-	no, err := c.Waves.Take(r.Context(), r.waveFilter(), kind, derive(r.submission(), r.token), r.user.Actor)
+	f, err := c.waveFilter(r)
+	if err != nil {
+		return err
+	}
+	kind := wave.Kind{Format: carrier.Format(r.field("format")), DPI: int(dpi), Fetched: r.field("fetched") != ""}
+	no, err := c.Waves.Take(r.Context(), f, kind, derive(r.submission(), r.token), r.user.Actor)
 	if err != nil {
 		return err
 	}
 	return r.redirect(fmt.Sprintf("%s/waves/%d?%s", root, no, r.filterQuery().Encode()))
-}
-
-func (c *Console) showWave(r *request) error {
-	w, err := c.Waves.Get(r.Context(), r.pathNumber("no"))
-	if err != nil {
-		return err
-	}
-	parcels, err := c.Records.Load(r.Context(), w.Intents, false)
-	if err != nil {
-		return err
-	}
-	withForms := slices.DeleteFunc(slices.Clone(parcels), func(p records.Parcel) bool { return !p.HasForms })
-	slices.Reverse(withForms) // A form lists its items in the reverse order of printing, as the list of orders does.
-	return c.render(r, "wave", fmt.Sprintf("Wave %d", w.No), data{
-		"W": w, "Parcels": parcels, "Query": r.filterQuery(), "Reprint": w.Outstanding == 0 && slices.ContainsFunc(parcels, records.Parcel.Printed),
-		"WithForms": withForms, "First": min(max(r.integer("first"), 1), len(parcels)),
-	})
-}
-
-// printWave prints a range of the wave's labels, or the labels or forms of the orders that the request lists.
-func (c *Console) printWave(r *request) error {
-	w, waveErr := c.Waves.Get(r.Context(), r.pathNumber("no"))
-	ids, err := r.selectedIDs()
-	if err := cmp.Or(waveErr, err); err != nil {
-		return err
-	}
-	slices.Reverse(ids)
-	if len(ids) == 0 {
-		first, last := r.integer("first"), r.integer("last")
-		if first < 1 || first > last || last > len(w.Intents) {
-			return invalid("Enter a range of labels from 1 to %d.", len(w.Intents))
-		}
-		ids = w.Intents[first-1 : last]
-	}
-	job := r.printJob(ids)
-	job.Format, job.Wave, job.Warned = w.Format, true, true // The wave's page shows the cautions.
-	if job.OnlyForms = r.field("only_forms") != ""; job.OnlyForms {
-		job.Format = carrier.PDF
-		return c.print(r, job, fmt.Sprintf("wave-%d-forms", w.No))
-	}
-	return c.print(r, job, fmt.Sprintf("wave-%d", w.No))
 }
 
 // integer returns 0 for a field that is not a whole number.
@@ -105,21 +83,16 @@ func (c *Console) skipQueued(r *request) (string, error) {
 	if err != nil || before.After(r.now) {
 		return "", invalid("Enter a date and time in the past.")
 	}
-	n, err := c.Waves.Skip(audit.WithReason(r.Context(), why), r.waveFilter(), before, r.user.Actor)
+	f, err := c.waveFilter(r)
+	if err != nil {
+		return "", err
+	}
+	n, err := c.Waves.Skip(audit.WithReason(r.Context(), why), f, before, r.user.Actor)
 	switch n {
 	case 0:
 		return "No label was marked, because none of them was bought before that time. Choose a later time.", err
 	case wave.MaxSkipped:
 		return "Marked the oldest " + count(n, "label") + " as printed. Repeat this for the rest.", err
 	}
-	return "Marked " + count(n, "label") + " as printed.", err
-}
-
-func (c *Console) skipRestOfWave(r *request) (string, error) {
-	why, err := r.reason()
-	if err != nil {
-		return "", err
-	}
-	n, err := c.Waves.SkipRest(audit.WithReason(r.Context(), why), r.pathNumber("no"), r.user.Actor)
 	return "Marked " + count(n, "label") + " as printed.", err
 }

@@ -77,6 +77,7 @@ var eventTitles = map[string]string{
 	"intent.departure":            "Acknowledged that a stopped parcel has left",
 	"intent.release":              "Released hold",
 	"wave.create":                 "Created wave",
+	"order.export":                "Exported orders with their recipients",
 	"print.repeat":                "Reprinted labels",
 	"print.skip":                  "Marked labels as printed",
 	"account.pause":               "Paused account",
@@ -138,7 +139,7 @@ var withdrawals = map[string]string{
 // changeTitles names the kinds of records.Change that are steps of their own.
 var changeTitles = map[string]string{
 	"replace": "Replaced by a later version", "void": "Void requested", "hold": "Put on hold", "release": "Hold released",
-	"print": "Label printed", "pull": "Box pulled", "departure": "Departure acknowledged", "manifest": "Added to a manifest",
+	"print": "Label printed", "fetch": "Label fetched by the application", "pull": "Box pulled", "departure": "Departure acknowledged", "manifest": "Added to a manifest",
 }
 
 // fieldNames renames the parts of a JSON pointer, and separates them with spaces.

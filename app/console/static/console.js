@@ -1,6 +1,8 @@
 // Conveniences only: every decision can be made without JavaScript.
 const REFRESH_MS = 30_000;
 const COPIED_MS = 2000;
+const DOWNLOAD_MS = 60_000;
+const POLL_MS = 200;
 const localTime = new Intl.DateTimeFormat(undefined, {
   year: 'numeric', month: 'short', day: 'numeric',
   hour: '2-digit', minute: '2-digit', second: '2-digit', hourCycle: 'h23', timeZoneName: 'short',
@@ -68,10 +70,38 @@ document.querySelector('[data-limit]')?.addEventListener('change', ({ target }) 
 
 document.querySelector('[data-back]')?.addEventListener('click', () => history.back());
 
+// A print leaves its page open, so the parts that describe it are fetched again. Reloading would close the print dialog.
+async function showPrint() {
+  const url = document.querySelector('[data-printed]:not([data-printed=""])')?.dataset.printed ?? location.href;
+  const response = await fetch(url).catch(() => null);
+  if (!response?.ok) return;
+  const page = new DOMParser().parseFromString(await response.text(), 'text/html');
+  showLocalTimes(page);
+  for (const part of document.querySelectorAll('[data-printed]')) part.replaceWith(page.getElementById(part.id) ?? part);
+  history.replaceState(null, '', url);
+}
+
+// A browser does not tell a page about a download, so the server changes a cookie when it has recorded one.
+let downloadTimer;
+function awaitDownload() {
+  const lastPrint = () => document.cookie.match(/waybill_printed=([^;]*)/)?.[1];
+  const before = lastPrint();
+  const deadline = Date.now() + DOWNLOAD_MS;
+  clearInterval(downloadTimer);
+  downloadTimer = setInterval(() => {
+    const recorded = lastPrint() && lastPrint() !== before;
+    if (recorded || Date.now() > deadline) clearInterval(downloadTimer);
+    if (recorded) showPrint();
+  }, POLL_MS);
+}
+
 // The server records the print first. If it refuses, submitting the form shows the reason.
-document.querySelector('[data-print]')?.addEventListener('click', async ({ target: { form } }) => {
+addEventListener('click', async ({ target }) => {
+  if (!target.matches('[data-print]')) return;
+  const { form } = target;
   const response = await fetch(form.action, { method: 'POST', body: new URLSearchParams(new FormData(form)) }).catch(() => null);
   if (!response?.ok) return form.submit();
+  showPrint();
   const label = document.getElementById('label');
   if (label.contentWindow) return label.contentWindow.print();
   label.classList.add('printing');
@@ -83,6 +113,7 @@ document.querySelector('[data-print]')?.addEventListener('click', async ({ targe
 // A download leaves the page open, so it may be repeated.
 addEventListener('submit', (event) => {
   if (event.target.matches('[data-download]')) document.querySelector('[data-downloaded]')?.removeAttribute('hidden');
+  if (event.target.matches('[data-download]') && document.querySelector('[data-printed]')) awaitDownload();
   if (event.target.method !== 'post' || event.target.matches('[data-download]')) return;
   if (event.target.ariaBusy) event.preventDefault();
   event.target.ariaBusy = 'true';
