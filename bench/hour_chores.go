@@ -48,7 +48,7 @@ func (h *hour) printConsoleWave() ([]figure, error) {
 		}
 		figures = append(figures, took("console page "+page, began))
 	}
-	// A wave refuses parcels that have left, and the stand-in scans each at its first check. Checks that were in flight may
+	// A wave leaves out parcels that have left, and the stand-in scans each at its first check. Checks that were in flight may
 	// still spoil the first tries.
 	if err := h.askCarrier("/pause-scans", new(any)); err != nil {
 		return nil, err
@@ -66,10 +66,10 @@ func (h *hour) printConsoleWave() ([]figure, error) {
 	return figures, errors.Join(err, h.askCarrier("/resume-scans", new(any)))
 }
 
-// printNextWave creates a wave, downloads it, and returns the number of its labels.
+// printNextWave creates a wave of the labels that the caller has fetched, downloads it, and returns the number of its labels.
 func (b browser) printNextWave(ctx context.Context, try int) (labels int, err error) {
 	nonce := strconv.Itoa(try)
-	page, err := b.load(ctx, http.MethodPost, "/waves", url.Values{"csrf": {b.csrf}, "nonce": {nonce}, "format": {"pdf"}, "dpi": {"0"}})
+	page, err := b.load(ctx, http.MethodPost, "/waves", url.Values{"csrf": {b.csrf}, "nonce": {nonce}, "format": {"pdf"}, "dpi": {"0"}, "fetched": {"1"}})
 	wave := wavePage.FindSubmatch(page)
 	if wave == nil {
 		return 0, errors.Join(err, errors.New("no wave was created"))

@@ -71,7 +71,7 @@ type LabelRequest struct {
 	// With Failover, all choices must charge in the same currency.
 	MaxCostCents int `json:"max_cost_cents,omitzero"`
 
-	// VoidPrevious voids the parcel's previous label once this one is bought.
+	// VoidPrevious voids the parcel's previous label once this one is bought, unless the carrier has scanned it.
 	VoidPrevious bool `json:"void_previous,omitzero"`
 
 	// Metadata is part of the order, so send the same with every retry.
@@ -172,6 +172,9 @@ type BoughtLabel struct {
 
 	// Warning is set if the label lacks something that was ordered, such as "duties_not_prepaid".
 	Warning string `json:"warning,omitzero"`
+
+	// Return is true for a return label. The saved response to an order from before release 0.9.0 never has it.
+	Return bool `json:"return,omitzero"`
 }
 
 func (l BoughtLabel) ours() bool { return l.LabelID != "" }

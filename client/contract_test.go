@@ -93,6 +93,7 @@ func TestMembers(t *testing.T) {
 		"LabelPiece":   LabelPiece{},
 		"PrintRequest": PrintRequest{},
 		"Unprintable":  Unprintable{},
+		"StoppedLabel": StoppedLabel{},
 		"Size":         Size{},
 		"Amount":       Amount{},
 		"Billing":      Billing{},

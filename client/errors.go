@@ -148,6 +148,9 @@ type Problem struct {
 	// Unprintable lists the labels that made [Client.Print] fail.
 	Unprintable []Unprintable `json:"unprintable,omitzero"`
 
+	// StoppedLabels lists the labels that must not ship and that keep a carrier's whole day from being closed.
+	StoppedLabels []StoppedLabel `json:"stopped_labels,omitzero"`
+
 	// DocURL is the path of the page on the Waybill server that explains Code. The final response to an order has none.
 	DocURL string `json:"doc_url,omitzero"`
 }

@@ -22,6 +22,19 @@ type ManifestRequest struct {
 
 	// LabelIDs lists up to 10,000 labels, instead of Carrier and ShipDate.
 	LabelIDs []string `json:"label_ids,omitzero"`
+
+	// IncludeStopped lists labels from [Problem.StoppedLabels] that the carrier may close although they must not ship.
+	IncludeStopped []string `json:"include_stopped,omitzero"`
+}
+
+// StoppedLabel is a label that must not ship, and that its carrier cannot leave off a manifest.
+type StoppedLabel struct {
+	LabelID    string   `json:"label_id"`
+	TrackingNo string   `json:"tracking_no"`
+	DoNotShip  []string `json:"do_not_ship"`
+
+	// Action is "release", "wait", "void" or "include". Listing the label in IncludeStopped always works too.
+	Action string `json:"action"`
 }
 
 // ManifestState is the state of a manifest or of one of its batches.

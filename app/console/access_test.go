@@ -72,6 +72,7 @@ func visits(v *visitor) []visit {
 		{"POST /doubt/history", "/doubt/history", "operator", 400, nil},
 		{"GET /doubt/history/{id}", "/doubt/history/" + id.String() + "?carrier=sim", "operator", 400, nil},
 		{"POST /doubt/history/{id}", "/doubt/history/" + id.String() + "?carrier=sim", "operator", 400, settlement},
+		{"POST /doubt/{id}", "/doubt/" + strings.TrimSuffix(settlement[1], ":1"), "operator", 200, settlement},
 		{"POST /doubt/review", "/doubt/review", "operator", 200, settlement},
 		{"POST /doubt/settle", "/doubt/settle", "operator", 303, settlement},
 		{"POST /orders/{id}/cancel", "/orders/" + doubt + "/cancel", "operator", 303, []string{"why", markup}},

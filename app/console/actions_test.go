@@ -112,6 +112,7 @@ func TestSettlementInAnotherCurrency(t *testing.T) {
 	review := post("/doubt/review", "eur", "").requireStatus(t, http.StatusOK)
 	require.Contains(t, review.body, "is in EUR, but the account sim uses USD")
 	require.Regexp(t, `name="confirm" value="\w+" required>`, review.body)
+	require.Equal(t, "8.25", post("/doubt/"+id, "eur", "").requireStatus(t, http.StatusOK).input(t, "cost."+id), "Go back keeps the input")
 	for _, confirmation := range []string{"", post("/doubt/review", "GBP", "").input(t, "confirm")} {
 		require.Contains(t, post("/doubt/settle", "EUR", confirmation).requireStatus(t, http.StatusBadRequest).body, "the account sim uses USD")
 	}

@@ -52,7 +52,9 @@ func TestCreateAndRevokeKey(t *testing.T) {
 	require.NotContains(t, v.sees("/keys", "no second key was created", "packer "+who.KeyID).body, key)
 	require.Equal(t, "1", v.value(`SELECT count(*) FROM api_keys WHERE caller_id = 'packer'`))
 
-	v.post("/keys/"+who.KeyID+"/revoke").requireStatus(t, http.StatusBadRequest)
+	for why, want := range map[string]string{" ": "Give a reason.", strings.Repeat("ж", 192): "Give a reason that is at least 42 characters shorter."} {
+		require.Contains(t, v.post("/keys/"+who.KeyID+"/revoke", "why", why).requireStatus(t, http.StatusBadRequest).text(), want)
+	}
 	v.does("/keys/"+who.KeyID+"/revoke", "why", "Leaked")
 	_, err = v.Keys.Lookup(t.Context(), who.KeyID)
 	require.ErrorIs(t, err, caller.ErrUnauthenticated)
@@ -64,6 +66,9 @@ func TestCreateAndRevokeKey(t *testing.T) {
 	for _, id := range []string{"AAAAAAAA", "%00", "%ff"} {
 		v.post("/keys/"+id+"/revoke", "why", "Unknown").requireStatus(t, http.StatusNotFound)
 	}
+	v.sees("/keys", "This is the last active key with the scope admin")
+	v.signIn(caller.Admin)
+	require.NotContains(t, v.sees("/keys").text(), "last active key")
 	v.does("/keys/"+v.keyID+"/revoke", "why", "My own")
 	require.Contains(t, v.get("/keys").header.Get("Location"), "/sign-in")
 }

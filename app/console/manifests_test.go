@@ -38,6 +38,22 @@ func (f *fixture) unused(label string, days int) {
 		VALUES ($1, 'sim', 'shop', current_date, now(), now() + $2 * interval '24 hours', 'not_scanned', now(), true, 2)`, label, days)
 }
 
+func TestAParcelThatIsStoppedOnAManifestIsFlagged(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Operator)
+	v.stock(1, 4)
+	v.follow(v.intentOf(3), v.intentOf(4))
+	v.exec(`UPDATE labels SET held = true WHERE label_version = 2 OR replaced_at IS NOT NULL`)
+	v.sees("/manifests", "1 parcel on hold", "On hold: 1", "Replaced or being replaced: 1")
+	v.printsNext()
+	path := v.manifest()
+	v.makeForms()
+	require.NotContains(t, v.sees(path).text(), "must stay back")
+	v.sees("/orders/"+v.intentOf(1), "so it may be on a box", "stays on a form that the carrier has made")
+	v.does("/orders/"+v.intentOf(1)+"/cancel", "stop", v.intentOf(1), "why", "Asked")
+	require.Regexp(t, "Parcels that must stay back.*Void pending.*Forms for the driver", v.sees(path).text())
+}
+
 func TestEndOfDayCountsALabelHoweverManyAreNewer(t *testing.T) {
 	t.Parallel()
 	v := setup(t, Settings{}).signIn(caller.Operator)

@@ -98,6 +98,28 @@ func TestPartialSearch(t *testing.T) {
 	lead.post("/orders/search", "q", strings.Repeat("a", maxSearch+1)).requireStatus(t, http.StatusBadRequest)
 }
 
+func TestAPartialMatchIsListedAndNeverOpened(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Support)
+	id, _ := v.bought("1", "TRACK1")
+	v.set(id, `{"ship_to": {"name": "Li Wu", "postal_code": "02134", "country": "US"}}`)
+	for _, text := range []string{"2134", "02134", "Li Wu", "Wu Li", "wu, li", "rack"} {
+		require.Equal(t, []string{id}, v.listed(v.search(text)), text)
+	}
+	require.Empty(t, v.found("Wu Lu"))
+}
+
+func TestAnEmptyListAdvisesOnlyWhatWorksThere(t *testing.T) {
+	t.Parallel()
+	f := setup(t, Settings{})
+	desk, viewer := f.signIn(caller.Support), f.signIn(caller.FinanceRead)
+	require.NotContains(t, desk.sees(desk.search("Delia"), "recipient's name").text(), "invoice")
+	require.NotContains(t, desk.sees("/orders?q=Delia", "A link does not search recipients").text(), "recipient's name")
+	require.NotContains(t, viewer.sees(viewer.search("Delia"), "invoice number").text(), "recipient")
+	require.NotContains(t, desk.sees("/orders?shop=none", "No order matches these filters").text(), "how to send one")
+	desk.sees("/orders", "how to send one")
+}
+
 func TestScannedBarcodeOpensItsOrder(t *testing.T) {
 	t.Parallel()
 	v := setup(t, Settings{}).signIn(caller.Support)
@@ -106,7 +128,7 @@ func TestScannedBarcodeOpensItsOrder(t *testing.T) {
 	v.addPieces(label, "794953535000", "794953535011")
 	for text, want := range map[string]string{
 		"420972059400111899223197428497": usps, "]C1420972051234\x1d9400111899223197428497": usps, "9400 1118 9922 3197 4284 97": usps,
-		"9622001900000000000000794953535000": fedex, "9622001900000000000000794953535011": fedex,
+		"9622001900000000000000794953535000": fedex + "?piece=1", "9622001900000000000000794953535011": fedex + "?piece=2",
 	} {
 		require.Equal(t, root+"/orders/"+want, v.get(v.search(text)).header.Get("Location"), text)
 	}
@@ -266,13 +288,16 @@ func TestFilters(t *testing.T) {
 	for query, want := range map[string][]string{
 		"view=purchased": {evening}, "view=voided": {morning}, "view=in_doubt": {moved},
 		"carrier=sim": {morning, evening}, "carrier=backup": {moved}, "shop=shop1": {moved, evening}, "shop=shop1&carrier=sim": {evening},
+		"shop=SHOP1": {moved, evening}, "shop=Shop0": {morning},
 		"from=2025-12-25&to=2025-12-25": {morning, evening}, "from=2025-12-26": {moved}, "q=track&view=voided": {morning},
 	} {
 		require.Equal(t, want, v.listed("/orders?"+query), query)
 	}
 	v.inZone("America/Los_Angeles")
 	require.Equal(t, []string{evening}, v.listed("/orders?from=2025-12-24&to=2025-12-24"))
-	v.get("/orders?from=2025-12-25&to=2025-12-24").requireStatus(t, http.StatusBadRequest)
+	reversed := v.get("/orders?from=2025-12-25&to=2025-12-24").requireStatus(t, http.StatusBadRequest)
+	require.Contains(t, reversed.text(), "The first day is after the last day.")
+	require.Equal(t, "2025-12-24", reversed.input(t, "to"))
 }
 
 func TestExportOrders(t *testing.T) {
@@ -290,6 +315,7 @@ func TestExportOrders(t *testing.T) {
 	rows := read(strings.Replace(v.search("02134"), "/orders", "/orders/export.csv", 1))
 	require.Len(t, rows, 1)
 	require.Subset(t, rows[0], []string{"'=1+1", "purchased", "TRACK1", "6.45", "USD", id, `'@SUM(A1), "Jr"`, "02134"})
+	v.sees("/audit", "Exported orders with their recipients", "1 order")
 }
 
 func TestPrint(t *testing.T) {

@@ -68,7 +68,7 @@ func TestEveryRoleSeesFirstWhetherAParcelMayShip(t *testing.T) {
 	for situation, texts := range map[string][2]string{
 		"bought":  {withdrawn + "A later version has replaced", "good: This parcel may ship."},
 		"doubt":   {stop + "A later version of the label is being bought.", "info: This parcel has no label yet."},
-		"refused": {"warn: Check this parcel before it ships. An attempt to replace", "bad: This order has no label to ship."},
+		"refused": {"warn: Keep this parcel back until a supervisor confirms its label. An attempt to replace", "bad: This order has no label to ship."},
 	} {
 		first, second := f.orderIn("bought", strconv.Itoa(len(want)+1)), f.orderIn(situation, strconv.Itoa(len(want)+2))
 		f.follow(first, second)

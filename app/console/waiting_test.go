@@ -21,7 +21,9 @@ func TestOrderPageSaysWhatItWaitsFor(t *testing.T) {
 		v.post("/doubt/settle", "item", id+":1", "verdict", "not_bought_try_again", "why", "Checked")
 	}
 	page := func() string { return strings.Join(strings.Fields(v.get("/orders/"+id).body), " ") }
-	require.NotContains(t, page(), "is waiting for")
+	require.Contains(t, page(), "because no worker is running")
+	v.connectWorker()
+	require.NotContains(t, page(), "is waiting")
 	require.Contains(t, page(), "Priority<dd>Normal")
 
 	v.exec(`

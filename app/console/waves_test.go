@@ -13,6 +13,7 @@ import (
 	"waybill/app/caller"
 	"waybill/carrier/carrierkind"
 	"waybill/storage/accountid"
+	"waybill/storage/document"
 	"waybill/test/testdb"
 )
 
@@ -128,10 +129,11 @@ func TestEveryReprintSaysSo(t *testing.T) {
 	require.Equal(t, "3 4", v.prints(path, "first", "1", "last", "2"))
 	v.sees("/waves", "Wave 1 still has 1 label to print")
 
-	for target, form := range map[string][]string{single: nil, "/orders/print": selection, path: {"first", "2", "last", "3"}} {
-		require.Contains(t, v.post(target, form...).requireStatus(t, http.StatusConflict).text(), "1 label was printed before")
+	for target, form := range map[string][]string{single: nil, "/orders/print": selection} {
+		require.Contains(t, v.post(target, form...).requireStatus(t, http.StatusConflict).text(), "1 label was printed or fetched before")
 	}
-	require.Equal(t, "5", v.prints(path, "first", "3", "last", "3"), "a refusal records nothing")
+	require.Contains(t, v.post(path, "first", "1", "last", "2").requireStatus(t, http.StatusConflict).text(), "already printed")
+	require.Equal(t, "5", v.prints(path, "first", "2", "last", "3"), "a download takes only what is left")
 	v.sees(path, "This wave has been printed", "Reprint wave")
 	v.sees("/orders/"+v.intentOf(3), "printed this label on", "wave 1", "Download again")
 	require.Equal(t, "3 4 5", v.prints(path, "first", "1", "last", "3", "reprint", "1"))
@@ -142,6 +144,65 @@ func TestEveryReprintSaysSo(t *testing.T) {
 
 	delivered := v.value(`SELECT label_id FROM labels WHERE intent_id = $1`, v.orderIn("delivered", "6"))
 	require.Contains(t, v.post("/labels/"+delivered+"/files/0").text(), "The carrier has scanned this label.")
+}
+
+// split gives an order's label further pieces. Piece n of order o prints the number on, and has the tracking number Pon.
+func (f *fixture) split(order, pieces int) {
+	f.t.Helper()
+	f.exec(`
+		WITH l AS (
+			UPDATE labels SET pieces = $2::integer WHERE order_id = $1::integer RETURNING label_id
+		), i AS (
+			UPDATE label_intents SET pieces = $2 WHERE order_id = $1
+		), p AS (
+			INSERT INTO label_pieces (label_id, piece_no, tracking_no, carrier_piece_id) SELECT label_id, n, 'P' || $1 || n, n FROM l, generate_series(1, $2) AS n
+		)
+		INSERT INTO label_forms (label_id, file_no, kind, format, content)
+		SELECT label_id, $3::integer + n - 2, $4, 'zpl', ('^XA' || $1 || n || '^XZ')::bytea FROM l, generate_series(2, $2) AS n`,
+		order, pieces, document.PieceFile(2), document.PieceKind)
+}
+
+func TestAReprintContinuesFromTheScannedPiece(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Operator)
+	v.stock(1, 4)
+	v.split(2, 3)
+	require.Equal(t, "1 2 22 23 3 4", v.printsNext())
+	v.exec(`UPDATE labels SET held = true WHERE order_id = 3`)
+	v.exec(`UPDATE labels SET void_state = 'voided', voided_at = now() WHERE order_id = 1`)
+	v.sees("/orders/"+v.intentOf(1), "This is label 1 of wave 1", "Reprint the wave after this label")
+
+	scanned := v.get("/orders?q=P22").requireStatus(t, http.StatusSeeOther).header.Get("Location")
+	require.Contains(t, v.sees(strings.TrimPrefix(scanned, root), "You scanned piece 2 of 3").body, `href="/console/waves/1?after=2&piece=2">Reprint the wave after piece 2`)
+	v.sees("/waves/1?after=2&piece=2", "The reprint has 2 pages", "It leaves out 1 label that must stay back")
+	require.Equal(t, "23 4", v.prints("/waves/1", "after", "2", "piece", "2", "resume", "1"))
+	v.sees("/waves/1?after=4", "Nothing followed label 4")
+
+	v.exec(`UPDATE labels SET held = false`)
+	v.sees("/waves", "Wave 1 still has 1 label to print")
+	require.Equal(t, "3", v.prints("/waves/1", "first", "1", "last", "4"))
+}
+
+func TestFetchedLabelsAreOfferedSeparately(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Operator)
+	v.stock(1, 5)
+	v.split(3, 2)
+	fetch := func(orders ...int) {
+		v.exec(`INSERT INTO piece_fetches (label_id, piece_no) SELECT label_id, 1 FROM labels WHERE order_id = ANY ($1)`, orders)
+	}
+	fetch(1, 2, 3)
+	v.sees("/waves", "Not in a wave yet Format Labels Oldest label Action ZPL, 203 dpi 3", "Fetched by an application")
+	v.sees("/orders/"+v.intentOf(1), "The application fetched this label", "Label fetched by the application")
+	path := v.take()
+	fetch(4)
+	require.Equal(t, "32 5", v.prints(path, "first", "1", "last", "3"))
+	v.sees(path, "The application has fetched 2 labels of this wave")
+	require.Equal(t, "3 4", v.prints(path, "first", "1", "last", "3", "fetched", "1"))
+
+	v.exec(`UPDATE labels SET void_state = 'voided', voided_at = now() WHERE order_id = 2`)
+	require.Equal(t, []string{v.intentOf(2)}, v.listed("/orders?view=to_pull"))
+	require.Equal(t, "1", v.printsNext("fetched", "1"), "one choice prints what an application only archives")
 }
 
 func TestWaveWarnsOfAPrintedLabelThatItReplaces(t *testing.T) {
@@ -209,7 +270,8 @@ func TestWaveKeepsTheLabelsThatItCouldNotPrint(t *testing.T) {
 	path := v.take()
 	v.exec(`UPDATE labels SET held = true WHERE order_id = 2`)
 	page := v.post(path, "first", "1", "last", "3").requireStatus(t, http.StatusConflict)
-	require.Regexp(t, "2 labels cannot be printed.*On hold.*Print it from the carrier's site", page.text())
+	require.Regexp(t, "1 label cannot be printed.*Print it from the carrier's site", page.text())
+	v.sees(path, "1 label must stay back")
 	require.Equal(t, "3", v.prints(path, "item", page.input(t, "item")))
 	v.does("/waves/1/skip", "why", "Printed at the carrier")
 	require.NotContains(t, v.sees("/waves", "Marked 1 label as printed").body, "still has")
@@ -229,7 +291,9 @@ func TestWaveSuitsOnePrinterAndFilter(t *testing.T) {
 		UPDATE labels SET shop = 'outlet' WHERE order_id = 4;
 		UPDATE labels SET carrier = 'other' WHERE order_id = 5;
 		UPDATE labels SET pieces = 40 WHERE order_id > 5`)
-	v.sees("/waves", "before your first wave", "PDF 1", "ZPL, 203 dpi 58", "ZPL, 300 dpi 1")
+	require.NotContains(t, v.sees("/waves").body, "already on boxes", "every fetch of these labels is on record")
+	v.exec(`UPDATE labels SET bought_at = now() - interval '1000 days' WHERE order_id = 1`)
+	v.sees("/waves", "already on boxes", "PDF 1", "ZPL, 203 dpi 58", "ZPL, 300 dpi 1")
 	require.NotContains(t, v.sees("/manifests").body, "not printed yet", "this warehouse may print elsewhere")
 	v.post("/waves/skip", "before", "2999-01-01T00:00", "why", "Typo").requireStatus(t, http.StatusBadRequest)
 	v.does("/waves/skip", "before", "2001-01-01T00:00", "why", "Too early")
@@ -242,7 +306,7 @@ func TestWaveSuitsOnePrinterAndFilter(t *testing.T) {
 
 	require.NotContains(t, v.sees("/waves").body, "already on boxes")
 	v.beginRecovery()
-	v.sees("/waves", "The database was restored")
+	v.sees("/waves", "the database was restored")
 
 	v.stock(61, 2061)
 	v.sees("/waves", "PDF 1 or more", "ZPL, 300 dpi Not counted")

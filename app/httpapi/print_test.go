@@ -1,6 +1,7 @@
 package httpapi
 
 import (
+	"context"
 	"encoding/json/v2"
 	"net/http"
 	"slices"
@@ -11,6 +12,7 @@ import (
 
 	"waybill/order/printing/printingtest"
 	"waybill/outbox/problem"
+	"waybill/test/testdb"
 )
 
 func (b *testBundle) print(t *testing.T, format string, ids []string, changes ...change) answer {
@@ -56,4 +58,32 @@ func TestPrintingAWave(t *testing.T) {
 	} {
 		require.Equal(t, pointer, got.requireProblem(t, problem.InvalidRequest).Errors[0].Pointer)
 	}
+}
+
+func TestDownloadsAreRecordedAfterTheirResponse(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	var labels []string
+	for range 4 {
+		_, label := b.purchase(t, b.accepted(t, b.order()), "^XA^XZ")
+		labels = append(labels, label.String())
+	}
+	b.sql(t, `UPDATE label_documents SET format = 'zpl'`)
+	downloaded, printed, asked, void := labels[0], labels[1], labels[2], labels[3]
+	b.void(t, labelsPath+"/"+void)
+
+	b.sql(t, `ALTER TABLE piece_fetches RENAME TO away`)
+	for _, id := range []string{downloaded, downloaded, void} {
+		require.Equal(t, http.StatusOK, b.do(t, http.MethodGet, labelsPath+"/"+id+"/document", "").status)
+	}
+	b.do(t, http.MethodHead, labelsPath+"/"+asked+"/document", "")
+	b.print(t, "zpl", []string{asked, void}).requireProblem(t, problem.LabelsNotPrintable)
+	require.Equal(t, http.StatusOK, b.print(t, "zpl", []string{printed}).status)
+	require.Error(t, b.api.core.Fetches.Flush(t.Context()))
+
+	b.sql(t, `ALTER TABLE away RENAME TO piece_fetches`)
+	stopped, stop := context.WithCancel(t.Context())
+	stop()
+	b.api.core.Fetches.Run(stopped)
+	require.ElementsMatch(t, []string{downloaded, printed}, testdb.Column[string](t, b.pool, `SELECT label_id::text FROM piece_fetches`))
 }

@@ -268,9 +268,8 @@ describe('console', () => {
     await page.locator('.printing').waitFor();
     const printed = (await page.pdf({ preferCSSPageSize: true })).toString('latin1');
     assert.deepEqual(printed.match(/MediaBox \[.*?\]/g), ['MediaBox [0 0 288 432]'], 'one 4 x 6 inch page');
-    await button('Print').click();
-    await see('1 label was printed before');
-    await page.goBack();
+    await see('If you reprint, destroy the first copy');
+    await button('Reprint').waitFor();
     await link('Parcel 2, version 1').click();
     await see('Return label');
     await search('50003');
@@ -285,10 +284,12 @@ describe('console', () => {
 
   test('search by recipient and by part of a number', async () => {
     await search('sample customer 13');
+    await link('50013').click();
     await see('Order 50013');
     await search(app.sql('SELECT right(tracking_no, 6) FROM labels WHERE order_id = 50020'));
-    await see('Order 50020');
+    await link('50020').waitFor();
     await search('sample customer 23');
+    await link('49001').click();
     for (const text of ['Order 49001', 'Ground Commercial']) await see(text);
     await search('97205');
     assert.doesNotMatch(page.url(), /97205/);

@@ -77,17 +77,17 @@ test('a supervisor and a support desk work through a day', async (t) => {
   // The paper jams at the second wave's label 491.
   await search(await page.locator('tbody code').nth(489).innerText());
   await link('Reprint the wave after this label').click();
-  await see('This wave has been printed.');
-  const again = await download(button('Reprint wave'));
+  await see('The reprint has 10 pages');
+  const again = await download(button('Reprint the rest'));
   assert.ok(files[1].endsWith(again));
   assert.equal(ordersIn(again).length, 10);
 
   // FedEx closes the whole day, so the replaced label must be voided and the other holds released first.
   // The replacement has inherited its hold.
   await createManifest('fedex');
-  for (const text of ['Holds prevent this manifest', 'The customer called', 'Void this label instead']) await see(text);
+  for (const text of ['Stopped labels would go on this manifest', 'The customer called']) await see(text);
   await inspect('day-holds');
-  await page.getByRole('row').filter({ hasText: 'Void this label instead' }).getByRole('link').click();
+  await link('Void the label').click();
   await confirm('Void label', 'Confirm void', 'Void requested.');
   await createManifest('fedex');
   for (const n of [HELD, REPLACED]) await field(`Select order D-${n}`).check();
@@ -213,11 +213,68 @@ test('a supervisor and a support desk work through a day', async (t) => {
 
   await signIn({ url: app.url, key: app.createKey('desk', 'support') });
   await search(`Buyer${SCANNED}@example.com`);
+  await link(`D-${SCANNED}`).click();
   for (const text of [`Order D-${SCANNED}`, '12 Elm Street', '5035550100']) await see(text);
   assert.match(await link('Track at the carrier').getAttribute('href'), new RegExp(`^https://tools\\.usps\\.com/.*${trackingNos.get(SCANNED)}`));
   assert.equal(await page.locator('main form').count() + await page.getByText(/invoice/i).count(), 0);
   await inspect('day-support');
   assert.equal((await page.goto(`${app.url}/invoices`)).status(), 403);
   await inspect('day-refusal');
+  assert.deepEqual(problems, []);
+});
+
+test('every box gets one label, and a stopped parcel stays stopped', async (t) => {
+  const app = await startWaybill(['--sample']);
+  t.after(() => Promise.all([closeBrowser(), app.stop()]));
+  const fedex = (n, more) => app.order({ ...order(n), ...ACCOUNTS[0], ...more }, 25);
+  const { weight, dimensions } = order(1);
+  const first = await fedex(1);
+  const shipment = await fedex(2, { weight: undefined, dimensions: undefined, pieces: Array(3).fill({ weight, dimensions }) });
+  const [held, voided, last, archived] = [await fedex(3), await fedex(4), await fedex(5), await fedex(6)];
+  const boxes = [first, ...shipment.pieces, held, voided, last, archived].map((box) => box.tracking_no);
+  const pagesOf = (file) => file.split('^XZ').map((zpl) => boxes.findLast((trackingNo) => zpl.includes(trackingNo))).filter(Boolean);
+  await app.fetchLabel(archived);
+  await signIn({ url: app.url, key: app.createKey('supervisor', 'operator') });
+  const queue = `${app.url}/waves?shop=DAY`;
+  await page.goto(queue);
+  await reloadUntil('Fetched by an application');
+  await inspect('boxes-queue');
+  await button('Create wave').click();
+  assert.deepEqual(pagesOf(await download(button('Download wave'))), boxes.slice(0, 7));
+  await see('This wave has been printed.');
+
+  // The paper jams after the shipment's first piece. Two later labels are stopped before the reprint.
+  await decide(3, 'Hold label', 'Confirm hold', 'The label is on hold.');
+  await decide(4, 'Void label', 'Confirm void', 'Void requested.');
+  await search(boxes[1]);
+  await inspect('boxes-scanned');
+  await link('Reprint the wave after piece 1').first().click();
+  await inspect('boxes-jam');
+  assert.deepEqual(pagesOf(await download(button('Reprint the rest'))), [boxes[2], boxes[3], last.tracking_no]);
+  await see('2 labels must stay back');
+  await decide(3, 'Release hold', 'Confirm release', 'Released 1 label.');
+  await page.goto(queue);
+  await link('Wave 1').first().click();
+  assert.deepEqual(pagesOf(await download(button('Download wave'))), [held.tracking_no]);
+  await page.goto(queue);
+  await button('Create wave of fetched labels').click();
+  assert.deepEqual(pagesOf(await download(button('Download wave'))), [archived.tracking_no]);
+
+  // A cancellation finds that its parcel has left. The carrier refuses the void of another, which was on hold.
+  await app.scan(last.tracking_no);
+  await decide(5, 'Cancel order', 'Confirm cancellation', 'Order cancelled.');
+  await reloadUntil('This parcel has left, although it was stopped.');
+  await app.refuseVoids();
+  await decide(3, 'Hold label', 'Confirm hold', 'The label is on hold.');
+  await decide(3, 'Cancel order', 'Confirm cancellation', 'Order cancelled.');
+  await reloadUntil('refused the void');
+  await fedex(1, { label_version: 2 });
+  await createManifest('fedex');
+  for (const text of ['3 labels at fedex must not ship', 'Void the label', 'The carrier has not voided it.', 'The parcel has already left.']) await see(text);
+  await inspect('boxes-stopped');
+  await button('Create the manifest with 3 stopped labels').click();
+  await see('Open form 1');
+  assert.deepEqual((await page.locator('#stopped code').allInnerTexts()).sort(), [first.tracking_no, held.tracking_no].sort());
+  await inspect('boxes-manifest');
   assert.deepEqual(problems, []);
 });

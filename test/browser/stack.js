@@ -54,6 +54,7 @@ export async function startWaybill(args, env = {}) {
   const createKey = (caller, scopes) =>
     execFileSync(waybill, ['keys', 'create', '--caller', caller, '--scopes', scopes], { env: { DATABASE_URL: database }, encoding: 'utf8', stdio: 'pipe' }).trim();
   let orderKey;
+  let readKey;
   return {
     url,
     key,
@@ -76,6 +77,17 @@ export async function startWaybill(args, env = {}) {
     // Makes the simulator's next purchase go wrong.
     async fail(fault) {
       const response = await fetch(`http://${simulator}/_sim/faults`, { method: 'PUT', body: JSON.stringify({ rules: [{ fault, count: 1 }] }) });
+      if (!response.ok) throw new Error(await response.text());
+    },
+    // Returns a label's document, as an application would fetch it.
+    async fetchLabel(label) {
+      readKey ??= createKey('browser', 'labels:read');
+      const response = await fetch(new URL(label.document, url), { headers: { Authorization: `Bearer ${readKey}` } });
+      if (!response.ok) throw new Error(await response.text());
+      return response.text();
+    },
+    async scan(trackingNo) {
+      const response = await fetch(`http://${simulator}/_sim/scans`, { method: 'POST', body: JSON.stringify({ tracking_nos: [trackingNo], kind: 'in_transit' }) });
       if (!response.ok) throw new Error(await response.text());
     },
     async refuseVoids() {

@@ -61,18 +61,18 @@ function brokenAmounts() {
   return broken;
 }
 
-// Checks that the page fits a phone, a tablet and a desktop, and that axe-core finds nothing serious on the first and last.
+// Checks that the page fits a phone, two tablets and a desktop, and that axe-core finds nothing serious on the first and last.
 export async function inspect(name) {
   await page.waitForLoadState();
   await page.evaluate(axe.source);
-  for (const width of [390, 768, 1360]) {
+  for (const width of [390, 768, 820, 1366]) {
     await page.setViewportSize({ width, height: 860 });
     const overflows = await page.evaluate(() => [...document.querySelectorAll('html, .card')].some((e) => e.scrollWidth > e.clientWidth + 1));
     if (await page.evaluate(() => document.querySelector('.topbar p')?.offsetHeight > 40)) problems.push(`${name}: the user's name wraps`);
     for (const amount of await page.evaluate(brokenAmounts)) problems.push(`${name} breaks ${amount} at ${width}px`);
     if (overflows) problems.push(`${name} overflows at ${width}px`);
     if (process.env.SCREENSHOTS) await page.screenshot({ path: `${process.env.SCREENSHOTS}/${width}-${name}.png`, fullPage: true });
-    if (width !== 768) await checkAccessibility(`${name} at ${width}px`);
+    if (width === 390 || width === 1366) await checkAccessibility(`${name} at ${width}px`);
   }
 }
 

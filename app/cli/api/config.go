@@ -23,7 +23,7 @@ type commands struct {
 	Keys    KeyCommands    `cmd:"" toplevel:"" help:"Manage API keys."`
 	Settle  settleCommand  `cmd:"" toplevel:"" help:"Settle an order that needs review."`
 
-	Erase    eraseCommand     `cmd:"" toplevel:"" help:"Permanently erase an order's addresses, notes and documents, including the form of its manifest. Wait until its parcels have left, or void their labels."`
+	Erase    eraseCommand     `cmd:"" toplevel:"" help:"Permanently erase an order's addresses, notes and documents, and the form of its manifest after the pickup. Wait until its parcels have left, or void their labels."`
 	Accounts AccountCommands  `cmd:"" toplevel:"" help:"List, pause and resume carrier accounts."`
 	Webhooks WebhookCommands  `cmd:"" toplevel:"" help:"Manage webhook endpoints."`
 	Sessions SessionCommands  `cmd:"" toplevel:"" help:"List and end console sessions."`
@@ -34,7 +34,7 @@ type commands struct {
 type IntentCommands struct {
 	Settle     settleCommand     `cmd:"" help:"Settle an order that needs review."`
 	SettleMany settleManyCommand `cmd:"" help:"Settle many orders, from a selection or a carrier's shipping history, after a preview."`
-	Erase      eraseCommand      `cmd:"" help:"Permanently erase an order's addresses, notes and documents, including the form of its manifest. Wait until its parcels have left, or void their labels."`
+	Erase      eraseCommand      `cmd:"" help:"Permanently erase an order's addresses, notes and documents, and the form of its manifest after the pickup. Wait until its parcels have left, or void their labels."`
 }
 
 // KeyCommands manage API keys.

@@ -205,8 +205,8 @@ type Label struct {
 	// The reasons not to ship the label: `discarded`, `voided`, `voiding`, `replaced`, `cancelled`, `being_replaced`,
 	// `held` and `test`. New reasons may be added. CreateLabel does not set this field, so read the label before you ship it.
 	DoNotShip []string `protobuf:"bytes,39,rep,name=do_not_ship,json=doNotShip,proto3" json:"do_not_ship,omitempty"`
-	// Why the console's waves wait for a supervisor's confirmation: `earlier_held`, `later_voided`, `void_refused` or
-	// `hold_released`. New reasons may be added.
+	// Why the console's waves wait for a supervisor's confirmation: `earlier_held`, `later_voided`, `replacement_failed`,
+	// `void_refused` or `hold_released`. New reasons may be added.
 	NeedsConfirmation []string `protobuf:"bytes,40,rep,name=needs_confirmation,json=needsConfirmation,proto3" json:"needs_confirmation,omitempty"`
 	// True while an operator's hold is on the label.
 	HeldByOperator bool `protobuf:"varint,41,opt,name=held_by_operator,json=heldByOperator,proto3" json:"held_by_operator,omitempty"`

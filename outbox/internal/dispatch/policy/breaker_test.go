@@ -106,6 +106,8 @@ func TestTransitions(t *testing.T) {
 		{recovering, "a second chargeable call is lost", down, 54 * second, all(lookup, losing, waiting(policy.Retry), after(minute)), trial(0, policy.Lost)},
 		{recovering, "a blind trial is lost", down, 54 * second, all(overBudget, after(minute)), trial(0, policy.NeedsReview)},
 		{recovering, "sales earn the doubt budget back", healthy, 0, soldOnce, responses(79, policy.Sold)},
+		{recovering, "nothing fails or waits for six minutes", healthy, 0, soldOnce, all(waiting(), after(6*minute))},
+		{recovering, "orders still wait after six minutes", recovering, 0, soldOnce, all(waiting(policy.Purchase), after(6*minute))},
 		{recovering, "the outage returns", down, 58500 * time.Millisecond, soldOnce, trial(3*minute, policy.NeedsReview)},
 		{recovering, "a new outage begins", down, 5 * second, soldOnce, trial(10*minute, policy.NeedsReview)},
 		{recovering, "sales outweigh a partial outage", healthy, 0, partial, responses(2, policy.Sold)},
