@@ -44,7 +44,7 @@ func memberships() string {
 
 // catchUp brings a stored view up to date for the orders since a time.
 func (s Store) catchUp(ctx context.Context, v View, since time.Time) error {
-	if views[v].expiry != never || v == OnHold || v == Left { // An upgrade gives all orders in these views a recent mark.
+	if views[v].expiry != never || v == OnHold { // An upgrade gives all orders in these views a recent mark.
 		if err := s.DB.QueryRow(ctx, `SELECT `+recentStart).Scan(&since); err != nil {
 			return err
 		}

@@ -101,7 +101,7 @@ var views = map[View]viewSQL{
 	Exceptions:        {condition: statusIs("exception", "returned"), expiry: never},
 	Stalled:           {condition: statusIs("stalled"), expiry: never},
 	ToPull:            {condition: labelIs(ToPullSQL), expiry: stoppedAt + ` + ` + days(pullDays)},
-	Left:              {condition: labelIs(UnacknowledgedSQL), expiry: never},
+	Left:              {condition: labelIs(UnacknowledgedSQL), expiry: leftExpiry},
 	Unconfirmed:       {condition: labelIs(UnconfirmedSQL), expiry: unconfirmedSince + ` + ` + days(RecentDays)},
 
 	Purchased:    {condition: `i.state = 'purchased' AND ` + labelIs(`label_id = i.label_id AND NOT `+shippable.Stopped("l"))},

@@ -261,18 +261,19 @@ test('every box gets one label, and a stopped parcel stays stopped', async (t) =
   assert.deepEqual(pagesOf(await download(button('Download wave'))), [archived.tracking_no]);
 
   // A cancellation finds that its parcel has left. The carrier refuses the void of another, which was on hold.
-  await app.scan(last.tracking_no);
-  await decide(5, 'Cancel order', 'Confirm cancellation', 'Order cancelled.');
-  await reloadUntil('This parcel has left, although it was stopped.');
+  await app.scan((await app.order(order(20), 25)).tracking_no);
+  await decide(20, 'Cancel order', 'Confirm cancellation', 'Order cancelled.');
+  await reloadUntil(/This parcel has left, although it was stopped|voided the label/);
+  await see('This parcel has left, although it was stopped.');
   await app.refuseVoids();
   await decide(3, 'Hold label', 'Confirm hold', 'The label is on hold.');
   await decide(3, 'Cancel order', 'Confirm cancellation', 'Order cancelled.');
   await reloadUntil('refused the void');
   await fedex(1, { label_version: 2 });
   await createManifest('fedex');
-  for (const text of ['3 labels at fedex must not ship', 'Void the label', 'The carrier has not voided it.', 'The parcel has already left.']) await see(text);
+  for (const text of ['2 labels at fedex must not ship', 'Void the label', 'The carrier has not voided it.']) await see(text);
   await inspect('boxes-stopped');
-  await button('Create the manifest with 3 stopped labels').click();
+  await button('Create the manifest with 2 stopped labels').click();
   await see('Open form 1');
   assert.deepEqual((await page.locator('#stopped code').allInnerTexts()).sort(), [first.tracking_no, held.tracking_no].sort());
   await inspect('boxes-manifest');

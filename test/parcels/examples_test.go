@@ -77,7 +77,14 @@ func TestAStoppedParcelThatLeavesIsListedUntilItIsAcknowledged(t *testing.T) {
 	testdb.Exec(t, w.db, `
 		UPDATE labels SET void_requested_at = now() - interval '90 days', voided_at = now() - interval '90 days' WHERE void_state = 'voided';
 		UPDATE label_tracking SET scan_recorded_at = now() - interval '60 days' WHERE label_id IN (SELECT label_id FROM labels WHERE void_state = 'voided')`)
+	upgraded := func(daysAgo int) {
+		testdb.Exec(t, w.db, `UPDATE schema_migrations SET applied_at = now() - make_interval(days => $1)`, daysAgo)
+		testdb.Exec(t, w.db, `INSERT INTO stale_marks (id, target) SELECT label_id, 'order_views' FROM labels`)
+	}
+	upgraded(100)
 	requireLeft(voided, pulled, replaced)
+	upgraded(50)
+	requireLeft(replaced) // The others had left the list before the upgrade.
 }
 
 func TestAHeldParcelIsListedOnlyIfItWasScannedDuringTheHold(t *testing.T) {
