@@ -2411,6 +2411,7 @@ CREATE TRIGGER manifest_labels_mark_new AFTER INSERT ON public.manifest_labels R
 -- reconcile/books: Enforces that a closed month is not closed again, by numbering each close after the last reopening.
 CREATE TRIGGER number_month_close BEFORE INSERT ON public.month_closes FOR EACH ROW EXECUTE FUNCTION public.number_month_close();
 
+-- order/wave: Marks fetched labels for the derived tables.
 CREATE TRIGGER piece_fetches_mark_new AFTER INSERT ON public.piece_fetches REFERENCING NEW TABLE AS changed FOR EACH STATEMENT EXECUTE FUNCTION public.mark_fetches();
 
 ALTER TABLE ONLY public.allocations
