@@ -2289,6 +2289,8 @@ CREATE INDEX unprinted_labels_printer ON public.unprinted_labels USING btree (pr
 
 CREATE INDEX unprinted_labels_shop ON public.unprinted_labels USING btree (shop, label_id) WHERE (shop <> ''::text);
 
+CREATE INDEX unprinted_labels_unfetched ON public.unprinted_labels USING btree (carrier, label_id) WHERE (NOT fetched);
+
 CREATE INDEX unprinted_labels_wave ON public.unprinted_labels USING btree (wave_no) WHERE (wave_no IS NOT NULL);
 
 CREATE INDEX unreadable_responses_intent ON public.unreadable_responses USING btree (intent_id);

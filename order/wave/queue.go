@@ -150,6 +150,10 @@ func (s Service) Unprinted(ctx context.Context, accounts []string) (byAccount ma
 	if err != nil || len(waves) == 0 {
 		return nil, err
 	}
+	counted := `NOT fetched`
+	if slices.ContainsFunc(waves, func(w Wave) bool { return w.Fetched }) {
+		counted = `true`
+	}
 	err = bykey.InOrder(s.DB).QueryRow(ctx, `
 		SELECT json_object_agg(a.id, (
 			SELECT json_build_object('ByShipDate', json_object_agg(day, n), 'Capped', sum(n) = $2)
@@ -157,15 +161,14 @@ func (s Service) Unprinted(ctx context.Context, accounts []string) (byAccount ma
 				SELECT day, count(*) AS n FROM (
 					SELECT `+shippable.ShipDate+` AS day
 					-- With "=", Postgres might walk the primary key through the labels of all accounts.
-					FROM (SELECT label_id FROM unprinted_labels WHERE carrier BETWEEN a.id AND a.id AND ($3 OR NOT fetched) ORDER BY carrier, label_id OFFSET 0) AS c,
+					FROM (SELECT label_id FROM unprinted_labels WHERE carrier BETWEEN a.id AND a.id AND `+counted+` ORDER BY carrier, label_id OFFSET 0) AS c,
 						LATERAL (SELECT * FROM labels WHERE label_id = c.label_id LIMIT 1) AS l,
 						LATERAL (SELECT * FROM label_intents WHERE intent_id = l.intent_id LIMIT 1) AS i
 					WHERE (SELECT `+unprinted+` FROM label_prints AS p WHERE label_id = l.label_id) IS NOT FALSE AND `+printable+`
 					LIMIT $2
 				) AS oldest GROUP BY day
 			) AS days
-		)) FROM unnest($1::text[]) AS a (id)`,
-		accounts, MaxCounted, slices.ContainsFunc(waves, func(w Wave) bool { return w.Fetched })).Scan(&byAccount)
+		)) FROM unnest($1::text[]) AS a (id)`, accounts, MaxCounted).Scan(&byAccount)
 	return byAccount, err
 }
 
