@@ -75,6 +75,9 @@ type Label struct {
 	// TrackingURL is the carrier's public tracking page for TrackingNo, or empty if Waybill knows of none.
 	TrackingURL string `json:"tracking_url,omitzero"`
 
+	// Return is true for a return label, whichever release has bought it.
+	Return bool `json:"return,omitzero"`
+
 	// ReplacedBy is the id of the parcel's current label, if that is a later one. It and the next two fields change without a new Revision.
 	ReplacedBy string `json:"replaced_by,omitzero"`
 

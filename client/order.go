@@ -43,7 +43,11 @@ func (r LabelRequest) wire() any {
 // orderIDs decodes order_id into OrderID and OrderText.
 var orderIDs = json.WithUnmarshalers(json.JoinUnmarshalers(
 	json.UnmarshalFunc(func(b []byte, l *BoughtLabel) error { return decodeOrder(b, l, &l.OrderID, &l.OrderText) }),
-	json.UnmarshalFunc(func(b []byte, l *Label) error { return decodeOrder(b, l, &l.OrderID, &l.OrderText) }),
+	json.UnmarshalFunc(func(b []byte, l *Label) error {
+		err := decodeOrder(b, l, &l.OrderID, &l.OrderText)
+		l.BoughtLabel.Return = l.Return // The outer field hides it from the decoder.
+		return err
+	}),
 	json.UnmarshalFunc(func(b []byte, i *Intent) error { return decodeOrder(b, i, &i.OrderID, &i.OrderText) }),
 	json.UnmarshalFunc(func(b []byte, r *LabelRequest) error { return decodeOrder(b, r, &r.OrderID, &r.OrderText) }),
 ))

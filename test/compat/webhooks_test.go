@@ -8,6 +8,7 @@ import (
 	"io"
 	"net/http"
 	"net/http/httptest"
+	"strings"
 	"sync/atomic"
 	"testing"
 
@@ -59,7 +60,8 @@ func redeliverAfterUpgrade(t *testing.T, s *installation) {
 	s.Start("worker")
 	s.Await("the event is delivered", func() bool { return accepted.Load() != nil })
 	before, after := refused.Load(), accepted.Load()
-	require.Equal(t, string(before.body), string(after.body))
+	require.Equal(t, strings.Replace(string(before.body), `"tracking_no"`, `"service":"ground","tracking_no"`, 1), string(after.body),
+		"the event gains the service, and is otherwise the same")
 	require.Equal(t, before.header.Get("Webhook-Id"), after.header.Get("Webhook-Id"))
 	require.NoError(t, verifier.Verify(after.body, after.header))
 }
