@@ -34,6 +34,7 @@ func (f *fixture) follow(earlier, later string) {
 			WHERE intent_id = $2`, earlier, later)
 	}
 	f.exec(`UPDATE labels SET replaced_at = now() WHERE intent_id = $1 AND EXISTS (SELECT FROM labels WHERE intent_id = $2)`, earlier, later)
+	f.exec(`UPDATE label_intents SET finished_at = finished_at WHERE intent_id = $1`, later) // Triggers record a version's end.
 }
 
 // orderIn stores an order in the named situation.
@@ -105,8 +106,8 @@ func TestEveryPageAgreesOnTheStatus(t *testing.T) {
 	}
 	v.sees("/", "6 parcels without a label", "2 parcels on hold", "2 parcels with a delivery exception", "2 parcels not moving", "2 unused labels")
 	v.sees("/", "2 parcels whose label could not be replaced")
-	v.sees("/manifests", "2 labels could not be replaced", "6 parcels without a label", "2 parcels on hold")
-	v.sees("/", "4 parcels waiting for confirmation")
+	v.sees("/manifests", "An attempt to replace this label failed", "6 parcels without a label", "2 parcels on hold")
+	v.sees("/", "6 parcels waiting for confirmation")
 	v.sees("/manifests", "An earlier version was put on hold", "A later label was voided")
 	for _, id := range v.listed("/orders?view=unconfirmed") {
 		v.does("/labels/confirm", "item", id)
