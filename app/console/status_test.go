@@ -113,7 +113,7 @@ func TestEveryPageAgreesOnTheStatus(t *testing.T) {
 		v.does("/labels/confirm", "item", id)
 	}
 	require.ElementsMatch(t, slices.Concat(byStatus["purchased"], byStatus["unused"]), v.listed(v.take("format", "pdf", "dpi", "0")))
-	v.sees("/waves/1", "An attempt to replace this label failed")
+	require.NotContains(t, v.sees("/waves/1").text(), "An attempt to replace", "a supervisor has answered that")
 }
 
 func TestParcelLeavesTheListWithoutALabel(t *testing.T) {
