@@ -9,11 +9,15 @@ export let page;
 // Script errors, overflows and accessibility violations. A test requires this list to be empty.
 export const problems = [];
 
-export const closeBrowser = () => browser?.close();
 export const button = (name) => page.getByRole('button', { name, exact: true });
 export const link = (name) => page.getByRole('link', { name, exact: true });
 export const field = (name) => page.getByLabel(name).filter({ visible: true });
 export const see = (text) => page.getByText(text).filter({ visible: true }).first().waitFor();
+
+export async function closeBrowser() {
+  await browser?.close();
+  browser = page = undefined;
+}
 
 export async function newVisitor(timezoneId = 'UTC') {
   await page?.context().close();
