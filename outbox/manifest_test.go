@@ -754,6 +754,35 @@ func TestClosingAWholeAccount(t *testing.T) {
 		require.Empty(t, m.account.sent)
 	})
 
+	t.Run("TakesAnIncludedLabelWhoseVoidIsRefusedMeanwhile", func(t *testing.T) {
+		t.Parallel()
+		m := setupManifests(t, whole)
+		good, refused, voided := m.buy(), m.buy(), m.buy()
+		m.cancel(refused.IntentID)
+		m.cancel(voided.IntentID)
+		made, _, err := m.manifests.Create(t.Context(), ownScope,
+			manifest.Request{Key: "close", Carrier: "sim", ShipDate: m.date, IncludeStopped: idsOfLabels(refused, voided)})
+		require.NoError(t, err)
+		m.exec(`UPDATE labels SET void_state = 'refused' WHERE label_id = $1`, refused.ID)
+		m.markVoided(voided)
+		done := m.finish(made)
+		require.Equal(t, manifest.Created, done.State)
+		require.ElementsMatch(t, idsOfLabels(good, refused), done.Batches[0].LabelIDs)
+	})
+
+	t.Run("NeverAdvisesVoidingAParcelThatHasLeft", func(t *testing.T) {
+		t.Parallel()
+		m := setupManifests(t, whole)
+		left := m.buy()
+		m.buy(func(s *accept.Submission) { s.Parcel, s.Parcel.LabelVersion = left.Parcel, 2 })
+		m.exec(`
+			INSERT INTO label_tracking (label_id, carrier, caller_id, ship_date, ships_at, rank, state, scan_recorded_at)
+			SELECT label_id, carrier, caller_id, now(), now(), 0, 'scanned', now() FROM labels WHERE label_id = $1`, left.ID)
+		_, _, err := m.manifests.Create(t.Context(), ownScope, manifest.Request{Key: "close", Carrier: "sim", ShipDate: m.date})
+		refusal, _ := errors.AsType[*problem.Error](err)
+		require.Equal(t, "include", refusal.Document.StoppedLabels[0].Action)
+	})
+
 	t.Run("WaitsForVoidsAndTakesLaterLabels", func(t *testing.T) {
 		t.Parallel()
 		m := setupManifests(t, whole)

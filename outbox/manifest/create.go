@@ -71,7 +71,7 @@ func (c *creation) run(ctx context.Context, r Request) error {
 		if c.selection, err = c.selectLabels(ctx, c.scope, r); err != nil {
 			return err
 		}
-		c.accepted = c.selection.accept(r.IncludeStopped)
+		c.accepted = accept(c.selection.labels, c.scope, r.IncludeStopped)
 		if err := c.txn.InTx(context.WithoutCancel(ctx), "manifest_create", c.store); err != nil {
 			return fmt.Errorf("creating a manifest: %w", err)
 		}

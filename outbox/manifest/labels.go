@@ -31,6 +31,7 @@ type label struct {
 	voidState    string
 	voidFailures int
 	erased       bool
+	scanned      bool
 	obstacles    shippable.Obstacles
 
 	// accepted is true if the request lets the close of a whole account take the label although it is stopped.
@@ -90,8 +91,10 @@ func (l *label) leftOff(batchID uuid.UUID) string {
 // closedAnyway reports whether the carrier would take the label even if it is stopped, because it closes the whole account. A void that
 // is in progress may still remove the label, and one without a tracking number does not exist at the carrier.
 func (l *label) closedAnyway() bool {
-	return l.group != nil && l.group.rules.WholeAccount && l.voidState != void.Requested && l.parcels[0].TrackingNo != ""
+	return l.inWholeClose() && l.voidState != void.Requested && l.parcels[0].TrackingNo != ""
 }
+
+func (l *label) inWholeClose() bool { return l.group != nil && l.group.rules.WholeAccount }
 
 // blocksClose reports whether the label is stopped and cannot be left off, although nobody has accepted that.
 func (l *label) blocksClose(batchID uuid.UUID) bool {
@@ -169,6 +172,7 @@ func (r *labelReader) readWith(ctx context.Context, further func(*label) columns
 		columns.Read("l.void_failures", &l.voidFailures),
 		columns.Read("i.erased_at IS NOT NULL", &l.erased),
 		columns.Read(shippable.ObstaclesOf("l"), &l.obstacles),
+		columns.Read(shippable.Scanned("l"), &l.scanned),
 		columns.Read("coalesce("+batchOfLabel+", "+query.NilUUID+")", &l.batchID),
 		columns.Read("i.request", &request),
 	}

@@ -45,14 +45,15 @@ func (s selection) asked(l *label) bool {
 	return s.scope.Includes(l.caller) && (s.named == nil || s.named[l.id] || l.accepted)
 }
 
-// accept lets a close take those of the listed labels that are in scope, and returns them.
-func (s selection) accept(ids []uuid.UUID) (accepted []uuid.UUID) {
+// accept lets a close take the listed labels that are stopped and in scope, and returns them. That includes a label whose void is still
+// in progress, in case the carrier refuses the void.
+func accept(labels []*label, scope query.Scope, ids []uuid.UUID) (accepted []uuid.UUID) {
 	listed := make(map[uuid.UUID]bool, len(ids))
 	for _, id := range ids {
 		listed[id] = true
 	}
-	for _, l := range s.labels {
-		if l.accepted = listed[l.id] && s.scope.Includes(l.caller) && l.blocksClose(uuid.Nil()); l.accepted {
+	for _, l := range labels {
+		if l.accepted = listed[l.id] && scope.Includes(l.caller) && l.inWholeClose() && len(l.obstacles) > 0; l.accepted {
 			accepted = append(accepted, l.id)
 		}
 	}
@@ -140,11 +141,12 @@ const (
 	ActionRelease = "release" // Only a hold stops it.
 	ActionWait    = "wait"    // Its replacement is being bought.
 	ActionVoid    = "void"
-	ActionInclude = "include" // The carrier has refused or not confirmed its void.
+	ActionInclude = "include" // Its parcel has left, or the carrier has refused or not confirmed its void.
 )
 
 func (l *label) action() string {
 	switch {
+	case l.scanned:
 	case l.obstacles[0] == shippable.Held:
 		return ActionRelease
 	case l.obstacles[0] == shippable.BeingReplaced:

@@ -7,6 +7,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/loop"
+	"waybill/outbox/query"
 )
 
 // maxBackoff is short because a driver may be waiting.
@@ -97,8 +98,8 @@ func (b *batch) review(labels []*label) ([]*label, conclusion) {
 	var send []*label
 	var entries []entry
 	var held, stopped, voiding, voidFailed bool
+	accept(labels, query.Scope{All: true}, b.accepted)
 	for _, l := range labels {
-		l.accepted = len(l.obstacles) > 0 && slices.Contains(b.accepted, l.id)
 		reason := l.leftOff(b.id)
 		held, stopped, voiding = held || reason == offHeld, stopped || l.blocksClose(b.id), voiding || reason == offVoiding
 		voidFailed = voidFailed || reason == offVoiding && l.voidFailures > 0

@@ -88,6 +88,11 @@ func IsTestAmongReal(l string) string {
 	return `(` + l + `.test_mode AND (SELECT sells_real_labels()) OR ` + l + `.carrier = ANY ((SELECT simulated_test_accounts())::text[]))`
 }
 
+// Scanned returns the SQL condition that tracking has shown a label's parcel in the carrier's hands.
+func Scanned(l string) string {
+	return `((SELECT state = 'scanned' FROM label_tracking WHERE label_id = ` + l + `.label_id) IS TRUE)`
+}
+
 // Stopped returns the SQL condition that a label has an obstacle which is more than a delay. Its box must be pulled.
 // [Test] does not count, because the labels that were printed to try a sandbox are on no box.
 func Stopped(l string) string {
