@@ -22,6 +22,7 @@ import (
 func (o *Outbox) NewVoider(accounts map[string]purchase.Account) *void.Voider {
 	cfg := o.Purchases.LabelJobs("voider", "label_id", accounts)
 	tracked, _ := trackedAccounts(accounts) // An account that cannot track sends no automatic void.
+	// The check before an implied void also uses the accounts whose tracking is off.
 	for name, a := range accounts {
 		if c, ok := a.Carrier.(carrier.Tracker); ok && a.Tracking.DailyRequests <= 0 && c.TrackingRules().BatchSize > 0 {
 			tracked[name] = tracking.Account{Carrier: c}

@@ -42,7 +42,7 @@ type Data struct {
 	LabelVersion *int32     `json:"label_version,omitzero"`
 	Carrier      *string    `json:"carrier,omitzero"`
 
-	// Return is true if the order is for a return label, which the customer's parcel does not travel with.
+	// Return is true if the order is for a return label. Its tracking number does not belong in a shipping email.
 	Return bool `json:"return,omitzero"`
 
 	// These fields are nil unless a label was bought.

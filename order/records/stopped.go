@@ -11,8 +11,8 @@ import (
 // pullDays is how long a stopped parcel stays in the view [ToPull] after its stop.
 const pullDays = 7
 
-const (
-	unscanned = `(SELECT state = 'scanned' FROM label_tracking WHERE label_id = l.label_id) IS NOT TRUE`
+var (
+	unscanned = `NOT ` + shippable.Scanned("l")
 
 	// onABox is true if a label l may be on a box in the warehouse. Pulling the box deletes the label's fetches.
 	onABox = `(

@@ -82,7 +82,9 @@ func (f *Fetches) Flush(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
 	defer cancel()
-	t := pieceTable(pieces)
+	t := columns.Unnest(pieces,
+		columns.Of("label_id", "uuid", func(p *printing.Piece) uuid.UUID { return p.LabelID }),
+		columns.Of("piece_no", "smallint", func(p *printing.Piece) int { return p.No }))
 	// The order keeps two processes from waiting for each other's rows.
 	_, err := f.db.Exec(ctx, `
 		INSERT INTO piece_fetches (label_id, piece_no) SELECT * FROM `+t.As("t")+` ORDER BY label_id, piece_no ON CONFLICT DO NOTHING`, t.Args()...)
@@ -91,10 +93,4 @@ func (f *Fetches) Flush(ctx context.Context) error {
 		return fmt.Errorf("recording %d downloads: %w", len(pieces), err)
 	}
 	return nil
-}
-
-func pieceTable(pieces []printing.Piece) *columns.Table {
-	return columns.Unnest(pieces,
-		columns.Of("label_id", "uuid", func(p *printing.Piece) uuid.UUID { return p.LabelID }),
-		columns.Of("piece_no", "smallint", func(p *printing.Piece) int { return p.No }))
 }

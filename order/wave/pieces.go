@@ -11,6 +11,7 @@ import (
 	"waybill/internal/bykey"
 	"waybill/internal/columns"
 	"waybill/order/printing"
+	"waybill/outbox/shippable"
 )
 
 // Piece is the label of one box, and what is known about its prints.
@@ -91,7 +92,7 @@ func readPieces(ctx context.Context, db querier, intents []uuid.UUID) (Pieces, e
 			EXISTS (SELECT FROM piece_fetches WHERE label_id = l.label_id AND piece_no = n.no OFFSET 0), l.scanned, l.may_leave
 		FROM unnest($1::uuid[]) WITH ORDINALITY AS t (intent_id, place)
 		CROSS JOIN LATERAL (
-			SELECT *, `+scanned+` AS scanned, `+mayLeave+` AS may_leave FROM labels AS l WHERE intent_id = t.intent_id AND lost_no = 0 LIMIT 1
+			SELECT *, `+shippable.Scanned("l")+` AS scanned, `+mayLeave+` AS may_leave FROM labels AS l WHERE intent_id = t.intent_id AND lost_no = 0 LIMIT 1
 		) AS l
 		LEFT JOIN LATERAL (SELECT * FROM label_prints WHERE label_id = l.label_id LIMIT 1) AS p ON true
 		CROSS JOIN LATERAL generate_series(1, l.pieces::integer) AS n (no)

@@ -34,8 +34,6 @@ type Kind struct {
 	Fetched bool
 }
 
-const scanned = `(SELECT state = 'scanned' FROM label_tracking WHERE label_id = l.label_id) IS TRUE`
-
 var (
 	recent = fmt.Sprintf(`interval '%d days'`, records.RecentDays)
 
@@ -43,7 +41,7 @@ var (
 	expiry = `coalesce(l.released_at, i.finished_at) + ` + recent
 
 	// mayLeave is the condition that nothing keeps the parcel of a label l back, and that it has not left yet.
-	mayLeave = `NOT ` + scanned + ` AND ` + shippable.JoinsWave("l")
+	mayLeave = `NOT ` + shippable.Scanned("l") + ` AND ` + shippable.JoinsWave("l")
 
 	// printable is the condition that the label l of the intent i belongs in a wave. A label whose document the carrier
 	// never supplied does, so that its wave reports it.
@@ -63,7 +61,7 @@ var Candidates = derived.Table{Name: "unprinted_labels", Batch: 1000, Expires: t
 	LEFT JOIN LATERAL (SELECT * FROM label_prints WHERE label_id = t.id LIMIT 1) AS p ON true
 	CROSS JOIN LATERAL (
 		SELECT * FROM labels AS l
-		WHERE label_id = t.id AND ` + unprinted + ` AND (SELECT state = 'scanned' FROM label_tracking WHERE label_id = t.id) IS NOT TRUE
+		WHERE label_id = t.id AND ` + unprinted + ` AND NOT ` + shippable.Scanned("l") + `
 			AND l.document_state <> 'due' AND NOT ` + shippable.Stopped("l") + `
 		LIMIT 1
 	) AS l

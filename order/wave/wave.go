@@ -33,7 +33,7 @@ var (
 	ErrEmpty    = errors.New("no label is left to print, so no wave was created. Another supervisor may have taken the labels")
 
 	ErrNothingLeft = errors.New("nothing was printed, because these labels are already printed, were fetched by the application or must stay back. The wave's page shows which")
-	ErrChanged     = errors.New("nothing was printed, because a label was printed or stopped while the file was being made. Download the wave again")
+	ErrChanged     = errors.New("nothing was printed, because a label was printed, fetched or stopped while the file was being made. Download the wave again")
 )
 
 // Service takes and prints waves.

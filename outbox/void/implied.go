@@ -10,16 +10,14 @@ import (
 	"github.com/riverqueue/river"
 
 	"waybill/outbox/events"
+	"waybill/outbox/shippable"
 )
 
-// isScanned is SQL that is true if the carrier has scanned a label l. implied is true while the label waits for a void that nobody
-// has asked for deliberately: it follows from a cancellation or from void_previous. That void is not sent if the label is scanned first.
-const (
-	isScanned = `(SELECT state = 'scanned' FROM label_tracking WHERE label_id = l.label_id) IS TRUE`
-	implied   = `(l.void_state = 'requested' AND (l.void_requested_at IS NOT DISTINCT FROM l.replaced_at OR EXISTS (
-		SELECT FROM carrier_calls AS c WHERE c.intent_id = l.intent_id AND c.outcome = 'cancel_requested' AND c.recorded_at = l.void_requested_at OFFSET 0
-	)))`
-)
+// implied is SQL that is true while a label l waits for a void that only follows from a cancellation or from void_previous. That void is not
+// sent if the label is scanned first.
+const implied = `(l.void_state = 'requested' AND (l.void_requested_at IS NOT DISTINCT FROM l.replaced_at OR EXISTS (
+	SELECT FROM carrier_calls AS c WHERE c.intent_id = l.intent_id AND c.outcome = 'cancel_requested' AND c.recorded_at = l.void_requested_at OFFSET 0
+)))`
 
 // Spared is SQL that is true if the refusal of a label l comes from [Spare]. The code alone could be a carrier's.
 const Spared = `(l.void_state = 'refused' AND l.void_code = '` + string(Scanned) + `' AND EXISTS (
@@ -54,7 +52,7 @@ func (v *Voider) spareIfScanned(ctx context.Context, p *pending, deadline time.T
 			return false, err
 		}
 	}
-	err = v.store.txn.ByKey().QueryRow(ctx, `SELECT `+isScanned+` FROM labels AS l WHERE label_id = $1`, p.labelID).Scan(&spared)
+	err = v.store.txn.ByKey().QueryRow(ctx, `SELECT `+shippable.Scanned("l")+` FROM labels AS l WHERE label_id = $1`, p.labelID).Scan(&spared)
 	if err != nil || !spared {
 		return false, err
 	}

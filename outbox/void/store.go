@@ -18,6 +18,7 @@ import (
 	"waybill/outbox/internal/labelid"
 	"waybill/outbox/internal/txn"
 	"waybill/outbox/query"
+	"waybill/outbox/shippable"
 )
 
 type store struct {
@@ -78,7 +79,7 @@ func (s store) load(ctx context.Context, labelID uuid.UUID) (*pending, error) {
 		columns.Read("coalesce(l.void_sends > 0, false) OR "+attempted+" OR "+restored, &p.sentBefore),
 		columns.Read("coalesce(l.void_sends > 0, "+attempted+") OR "+restored, &p.reached),
 		columns.Read(implied, &p.unlessScanned),
-		columns.Read(isScanned, &p.scanned),
+		columns.Read(shippable.Scanned("l"), &p.scanned),
 		columns.Read("(SELECT count(*) FROM carrier_calls WHERE intent_id = l.intent_id AND kind = 'void' AND outcome = 'refused')", &refusals),
 		columns.Read(Automatic, &p.automatic),
 		columns.Read("greatest(now() - l.bought_at, '1 microsecond')", &p.request.Age),

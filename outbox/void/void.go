@@ -52,7 +52,7 @@ var meant = `(
 	NOT EXISTS (
 		SELECT FROM labels AS o
 		WHERE ` + query.SameParcel("o", "i") + ` AND o.label_version > l.label_version AND o.label_version < i.label_version AND o.discarded IS NULL OFFSET 0
-	) OR NOT ` + isScanned + ` AND (
+	) OR NOT ` + shippable.Scanned("l") + ` AND (
 		i.recovery_id IS NULL AND NOT EXISTS (SELECT FROM recovery_intents WHERE intent_id = i.intent_id OFFSET 0) OR cardinality(` + shippable.Previous("i") + `) = 1
 	))`
 
