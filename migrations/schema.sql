@@ -2303,6 +2303,10 @@ CREATE INDEX webhook_deliveries_ended ON public.webhook_deliveries USING btree (
 
 CREATE INDEX webhook_deliveries_given_up ON public.webhook_deliveries USING btree (endpoint_id, event_id) WHERE (state = 'given_up'::text);
 
+CREATE INDEX webhook_deliveries_new ON public.webhook_deliveries USING btree (endpoint_id, due_since) WHERE ((ended_at IS NULL) AND (failures = 0));
+
+CREATE INDEX webhook_deliveries_retries ON public.webhook_deliveries USING btree (endpoint_id, next_at) WHERE ((ended_at IS NULL) AND (failures > 0));
+
 CREATE UNIQUE INDEX webhook_endpoints_active ON public.webhook_endpoints USING btree (caller_id, url) WHERE (disabled_at IS NULL);
 
 -- outbox/shippable: Marks all of a parcel's versions as changed when one is cancelled.

@@ -1,149 +1,177 @@
 package webhook
 
 import (
-	"context"
-	"errors"
-	"fmt"
 	"net/http"
-	"slices"
 	"time"
 
-	"go.uber.org/zap"
-
-	"waybill/internal/monitor"
+	"waybill/internal/loop"
 )
 
 const (
-	// longestRest caps the backoff of a failing endpoint, and so the time until its recovery is noticed.
-	longestRest = time.Minute
+	// longestRest caps the pause between two probes, and so the time until a recovery is noticed.
+	longestRest = 30 * time.Second
 
-	// recoveryTime is how long after a failure the events are still chosen instead of taken in order. The oldest events
-	// may be the ones that the receiver refuses, so a batch of them would end the recovery.
+	// recoveryTime is how long after a successful probe the new events are still chosen instead of taken in order. The oldest
+	// events may be the ones that the receiver refuses.
 	recoveryTime = 10 * time.Second
 
-	// A probe may have one event for each restPerProbe of the rest before it, so a receiver that stays down gets about as
-	// many requests a minute as during the first, short rests.
-	restPerProbe = 7500 * time.Millisecond
-	largestProbe = int(longestRest / restPerProbe)
+	// A request is a straggler if a later one has been accepted, and it has been open for stragglerFactor times as long as
+	// that one took, plus stragglerMargin.
+	stragglerFactor = 4
+	stragglerMargin = 250 * time.Millisecond
 )
 
-// health is what a worker remembers of an endpoint's failures. Only the job that has entered the endpoint uses it.
+// probeRetries spaces the probes of a failing endpoint.
+var probeRetries = loop.Doubling(longestRest).For(retryFor)
+
+// health is what one worker knows about an endpoint. It decides what may be sent, and does no I/O.
 type health struct {
-	// allowance is the number of new events that the endpoint may still refuse before it gets only probes. It is zero until
-	// this worker has seen the endpoint work, so that a restart sends no further batch to a receiver that is down.
-	allowance int
+	fresh, retries places
+	open           map[*try]struct{}
+	suspects       suspects
 
-	log *monitor.Log
+	// latest is the accepted request that began last, and acceptedAt is when any was last accepted.
+	latest     try
+	acceptedAt time.Time
+
+	// failures is the endpoint's stored count, which all workers share.
+	failures int
+
+	recoversUntil time.Time
 }
 
-func (s *Sender) healthOf(e endpoint) *health {
-	stored, known := s.healths.Load(e.id)
-	if !known {
-		logger := s.cfg.Logger.With(zap.Stringer("endpoint_id", e.id))
-		stored = &health{log: monitor.NewLog(logger, "a webhook endpoint is failing", "a webhook endpoint accepts events again")}
-		s.healths.Store(e.id, stored)
+func newHealth() health {
+	return health{
+		fresh: newPlaces(newEventBounds), retries: newPlaces(retryBounds), open: map[*try]struct{}{},
+		suspects: suspects{types: map[string]int{}, shops: map[string]int{}},
 	}
-	h, _ := stored.(*health)
-	if e.failures == 0 {
-		h.allowance = atOnce
-	}
-	return h
 }
 
-// next takes an endpoint's next batch of about size events, and reports whether there may be more.
-func (s *Sender) next(ctx context.Context, e endpoint, size int) (due []delivery, more bool, err error) {
-	if e.failures > 0 || e.recovering {
-		candidates, err := s.candidates(ctx, e.id)
-		if err != nil {
-			return nil, false, err
-		}
-		if e.failures > 0 {
-			size = min(size, sizeAfterRest(e, s.healthOf(e).allowance, candidates))
-		}
-		if due, err := s.takeChosen(ctx, e.id, choose(candidates, size, e.failures)); err != nil || len(due) > 0 {
-			return due, true, err
-		}
+func (h *health) lane(d delivery) *places {
+	if d.failures > 0 {
+		return &h.retries
 	}
-	due, err = s.take(ctx, e.id, size)
-	return due, len(due) == size, err
+	return &h.fresh
 }
 
-// sizeAfterRest returns how many events a failing endpoint gets. While it has an allowance, it gets new events up to that.
-// A probe is larger than one event only if events have arrived behind those that failed, because the newest may be refused too.
-func sizeAfterRest(e endpoint, allowance int, candidates []candidate) int {
-	var newestFailed time.Time
-	for _, c := range candidates {
-		if c.Failures > 0 {
-			newestFailed = later(newestFailed, c.DueSince)
+// observe takes the endpoint's stored failures, so that an outage or a recovery that one worker finds applies to all.
+func (h *health) observe(failures int) {
+	for _, p := range []*places{&h.fresh, &h.retries} {
+		if failures > 1 || failures == 1 && h.fresh.allowance <= 0 {
+			p.allowance = min(p.allowance, 0)
+		} else if failures == 0 && h.failures > 0 {
+			p.renew()
 		}
 	}
-	var untried, arrived int
-	for _, c := range candidates {
-		if c.Ready && c.Failures == 0 {
-			if untried++; c.DueSince.After(newestFailed) {
-				arrived++
+	h.failures = failures
+}
+
+// probing reports whether the endpoint has used up its allowance of new events.
+func (h *health) probing() bool { return h.failures > 1 || h.fresh.probing() }
+
+// chooses reports whether new events are chosen by [suspects.choose] instead of taken in order.
+func (h *health) chooses(now time.Time) bool {
+	return h.fresh.allowance <= 0 || now.Before(h.recoversUntil)
+}
+
+func (h *health) patience() time.Duration { return stragglerFactor*h.latest.took + stragglerMargin }
+
+func (h *health) straggles(t *try, now time.Time) bool {
+	return t.began.Before(h.latest.began) && now.Sub(t.began) > h.patience()
+}
+
+// count returns a lane's open requests, and those among them that are not stragglers.
+func (h *health) count(p *places, now time.Time) (open, active int) {
+	for t := range h.open {
+		if h.lane(t.delivery) == p {
+			if open++; !h.straggles(t, now) {
+				active++
 			}
 		}
 	}
-	probe := min(int(probeRetries.Delay(e.failures-1)/restPerProbe), largestProbe)
-	return max(1, min(allowance, untried), min(probe, arrived))
+	return open, active
 }
 
-// blamesEndpoint reports whether a batch counts as a failure of the endpoint. An event that a working endpoint refuses
-// again says nothing new, unless the response means that the receiver is unavailable.
-func blamesEndpoint(e endpoint, tries []try) bool {
-	return !slices.ContainsFunc(tries, try.accepted) &&
-		slices.ContainsFunc(tries, func(t try) bool { return e.failures > 0 || t.failures == 0 || t.answer.suggestsOverload() })
+// room returns the numbers of new events and of retries that may be sent now.
+func (h *health) room(now time.Time) (fresh, retries int) {
+	free := func(p *places) int {
+		open, active := h.count(p, now)
+		return p.free(open, active, h.patience(), now)
+	}
+	return free(&h.fresh), free(&h.retries)
 }
 
-// judge stores what a batch shows about its endpoint. The endpoint rests if it has failed or has asked for a pause, and is
-// disabled if it is gone. judge reports whether the next batch may be sent at once.
-func (s *Sender) judge(ctx context.Context, e endpoint, tries []try) (well bool, err error) {
-	var rest time.Duration
-	failures, gone := 0, false
+// begin opens a request for each event.
+func (h *health) begin(due []delivery, now time.Time) (tries []*try) {
+	sent := map[*places]int{}
+	for _, d := range due {
+		t := &try{delivery: d, began: now, last: eventRetries.Spent(d.failures + 1)}
+		tries, h.open[t] = append(tries, t), struct{}{}
+		sent[h.lane(d)]++
+		h.suspects.add(d.event)
+	}
+	for p, n := range sent {
+		_, active := h.count(p, now)
+		p.fill(n, active, now)
+	}
+	return tries
+}
+
+// verdict is what a group of results shows about its endpoint.
+type verdict struct {
+	accepted, gone bool
+
+	// failure is a response that counts against the whole endpoint, or nil.
+	failure *answer
+
+	// rest follows a failed probe, and retryAfter is the pause that the receiver has asked for.
+	rest, retryAfter time.Duration
+}
+
+// end takes the results of requests that have ended. The accepted ones go first, because they show that the others failed on their own.
+func (h *health) end(tries []*try, now time.Time) (v verdict) {
 	for _, t := range tries {
-		gone = gone || t.answer.status == http.StatusGone
-		rest = max(rest, t.answer.retryAfter)
-	}
-	switch h := s.healthOf(e); {
-	case blamesEndpoint(e, tries):
-		failures, rest = e.failures+1, max(rest, probeRetries.Delay(e.failures))
-		h.spend(tries)
-		h.log.Report(tries[0].answer.cause())
-	case slices.ContainsFunc(tries, try.accepted):
-		h.log.Report(nil)
-	}
-	if gone {
-		s.cfg.Logger.Warn("the endpoint returned 410 and was disabled", zap.Stringer("endpoint_id", e.id))
-	}
-	if well = !gone && rest == 0; well && e.failures == 0 {
-		return true, nil
-	}
-	_, err = s.db.Exec(ctx, `
-		UPDATE webhook_endpoints
-		SET failures = $2,
-			rests_until = clock_timestamp() + make_interval(secs => $3), -- The recovery begins when the rest ends.
-			disabled_at = CASE WHEN $4 THEN coalesce(disabled_at, now()) ELSE disabled_at END
-		WHERE endpoint_id = $1`, e.id, failures, rest.Seconds(), gone)
-	if err != nil {
-		return false, fmt.Errorf("storing the state of endpoint %s: %w", e.id, err)
-	}
-	return well, nil
-}
-
-// spend takes a failed batch's new events from the allowance.
-func (h *health) spend(tries []try) {
-	for _, t := range tries {
-		if t.failures == 0 {
-			h.allowance--
+		if delete(h.open, t); t.accepted() {
+			v.accepted = true
+			h.accept(t, now)
 		}
 	}
+	for _, t := range tries {
+		if t.err == nil && !t.accepted() {
+			h.fail(t, &v)
+		}
+	}
+	return v
 }
 
-// cause describes a failed request without its URL, which may hold a secret.
-func (a answer) cause() error {
-	if a.status == 0 {
-		return errors.New(string(a.outcome))
+func (h *health) accept(t *try, now time.Time) {
+	if h.fresh.probing() && !t.began.Before(h.fresh.lastSent) {
+		h.recoversUntil = now.Add(recoveryTime)
 	}
-	return fmt.Errorf("%s with %d", a.outcome, a.status)
+	if !h.straggles(t, t.began.Add(t.took)) {
+		h.lane(t.delivery).accepted(t, now)
+	}
+	if !t.began.Before(h.latest.began) {
+		h.latest = *t
+	}
+	h.acceptedAt = now
+	h.fresh.renew()
+	h.retries.renew()
+	h.suspects.clear(t.event)
+}
+
+func (h *health) fail(t *try, v *verdict) {
+	v.gone, v.retryAfter = v.gone || t.answer.status == http.StatusGone, max(v.retryAfter, t.answer.retryAfter)
+	retry := t.failures > 0
+	switch {
+	case t.answer.unavailable() && !h.straggles(t, t.began.Add(t.took)):
+		h.lane(t.delivery).overloaded()
+	case retry && !t.answer.unavailable() && h.failures == 0:
+		h.retries.allowance++ // A working receiver has rejected the event again, which says nothing new.
+	}
+	if !v.accepted && !h.acceptedAt.After(t.began) && (!retry || h.failures > 0) {
+		if v.failure = &t.answer; h.probing() {
+			v.rest = probeRetries.Delay(h.failures)
+		}
+	}
 }

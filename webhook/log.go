@@ -55,10 +55,10 @@ func (s *Endpoints) Test(ctx context.Context, id uuid.UUID) (Try, error) {
 		var tries []Try
 		if err := s.db.QueryRow(ctx, `
 			SELECT `+isTopic+`, CASE WHEN t.tries = '[]' AND e.failures > 0 AND `+isTopic+`
-				THEN (SELECT jsonb_path_query_array(d.tries, '$[last] ? (@.outcome != "accepted")') `+topicQueue+` LIMIT 1)
+				THEN `+topicHead(`jsonb_path_query_array(d.tries, '$[last] ? (@.outcome != "accepted")')`)+`
 				ELSE t.tries END
 			FROM webhook_deliveries AS t
-			JOIN webhook_endpoints AS e USING (endpoint_id), (SELECT '-infinity'::timestamptz AS retries) AS start
+			JOIN webhook_endpoints AS e USING (endpoint_id), (VALUES ('-infinity'::timestamptz, '-infinity'::timestamptz)) AS start (fresh, retries)
 			WHERE t.event_id = $1 AND t.endpoint_id = $2`, eventID, id,
 		).Scan(&topic, &tries); err != nil && ctx.Err() == nil {
 			return Try{}, fmt.Errorf("looking after test %s: %w", eventID, err)

@@ -3,8 +3,6 @@ package webhook
 import (
 	"context"
 	"fmt"
-
-	"waybill/internal/loop"
 )
 
 // A failing endpoint gets only a probe after each rest. If its events arrive faster than that, most of them never get
@@ -14,9 +12,6 @@ import (
 // Counting on every row would rewrite the backlog after each probe. Instead, the sweeper marks the newest event with
 // the endpoint's number of failures. That event and all older ones have waited through every failure since. A mark
 // from an earlier outage only makes them wait longer, because the endpoint's count has started again from 0.
-
-// probeRetries spaces the probes of a failing endpoint.
-var probeRetries = loop.Doubling(longestRest).For(retryFor)
 
 // failing is true for a webhook endpoint e that is being probed.
 const failing = `e.failures > 0 AND e.disabled_at IS NULL AND NOT ` + isTopic

@@ -75,6 +75,7 @@ func TestGivingUp(t *testing.T) {
 		probe := func(failures int) {
 			w.exec(`UPDATE webhook_endpoints SET failures = $1::integer - 1, rests_until = NULL`, failures)
 			w.exec(`UPDATE webhook_deliveries SET next_at = now() WHERE state = 'due' AND failures > 0`)
+			w.skipped.Add(int64(longestRest))
 			w.ring(id)
 			w.sweep()
 		}

@@ -1,11 +1,15 @@
 package webhook
 
 import (
+	"errors"
+	"fmt"
 	"testing"
 	"time"
 	"uuid"
 
+	"github.com/prometheus/client_golang/prometheus"
 	"github.com/stretchr/testify/require"
+	"go.uber.org/zap"
 
 	"waybill/internal/eventqueue"
 	"waybill/internal/position"
@@ -30,10 +34,8 @@ func TestFailingEventHoldsNoPosition(t *testing.T) {
 	w.buy()
 	w.exec(`UPDATE webhook_deliveries SET due_since = now() - interval '2 hours', failures = 5, next_at = now() + interval '1 hour'`)
 	w.deliverUnderSnapshot(id)
-	var skipped time.Duration
-	w.sender.tracker = position.New(w.db, eventqueue.Queue, func() time.Time { return time.Now().Add(skipped) })
-	require.NoError(t, w.sender.tracker.Advance(t.Context()))
-	fresh, retries := eventqueue.Starts(w.sender.tracker.Positions(), id)
+	require.NoError(t, w.sender.cfg.Tracker.Advance(t.Context()))
+	fresh, retries := eventqueue.Starts(w.sender.cfg.Tracker.Positions(), id)
 	require.WithinDuration(t, time.Now(), fresh, 10*time.Minute)
 	require.WithinDuration(t, time.Now(), retries, 10*time.Minute)
 
@@ -42,9 +44,8 @@ func TestFailingEventHoldsNoPosition(t *testing.T) {
 	require.Len(t, r.all(), 1)
 
 	w.later()
-	skipped = position.MaxRest
-	require.NoError(t, w.sender.tracker.Advance(t.Context()))
-	fresh, _ = eventqueue.Starts(w.sender.tracker.Positions(), id)
+	require.NoError(t, w.sender.cfg.Tracker.Advance(t.Context()))
+	fresh, _ = eventqueue.Starts(w.sender.cfg.Tracker.Positions(), id)
 	require.WithinDuration(t, time.Now(), fresh, 10*time.Minute, "a due retry does not move the position of new events")
 	w.exec(`DELETE FROM river_job`)
 	require.NoError(t, w.box.Maintenance.RequeueEvents(t.Context()))
@@ -54,6 +55,53 @@ func TestFailingEventHoldsNoPosition(t *testing.T) {
 	require.Zero(t, w.count(countDue))
 }
 
+func TestEventsThatWaitForALaterRetryCostNothing(t *testing.T) {
+	t.Parallel()
+	for _, analysed := range []bool{false, true} {
+		t.Run(fmt.Sprint("analysed ", analysed), func(t *testing.T) {
+			t.Parallel()
+			url := testdb.URL(t)
+			db := testdb.Pool(t, url)
+			explained, plans := testdb.Explained(t, url)
+			tracker := position.New(explained, eventqueue.Queue, time.Now)
+			s := NewSender(explained, Config{Tracker: tracker, Logger: zap.NewNop(), Registry: prometheus.NewRegistry(), Now: time.Now})
+			testdb.Exec(t, db, `INSERT INTO callers (caller_id) VALUES ('fulfilment')`)
+			hook, _, hookErr := NewEndpoints(db, nil).Create(t.Context(), "fulfilment", "https://orders.example.com/", nil)
+			topic, err := NewEndpoints(db, nil).CreateTopic(t.Context(), "fulfilment", "labels", nil)
+			require.NoError(t, errors.Join(hookErr, err))
+			buffers := func() (n int) {
+				testdb.Exec(t, db, `
+					DELETE FROM webhook_deliveries WHERE failures = 0;
+					INSERT INTO webhook_deliveries (endpoint_id, event_id, type)
+					SELECT endpoint_id, gen_random_uuid(), 'test' FROM webhook_endpoints, generate_series(1, 5)`)
+				plans()
+				_, topicsErr := s.dueTopics(t.Context())
+				_, candidatesErr := s.candidates(t.Context(), hook)
+				due, takeErr := s.take(t.Context(), hook, wanted{oldest: 32, retries: 8})
+				records, err := s.takeInOrder(t.Context(), topic, topicBatch)
+				require.NoError(t, errors.Join(topicsErr, candidatesErr, takeErr, err, position.New(explained, eventqueue.Queue, time.Now).Advance(t.Context())))
+				require.Len(t, append(due, records...), 10)
+				for _, plan := range plans() {
+					n += plan.Buffers
+				}
+				return n
+			}
+			buffers() // The first run also reads the catalogs.
+			none := buffers()
+			testdb.Exec(t, db, `
+				INSERT INTO webhook_deliveries (endpoint_id, event_id, type, failures, due_since, next_at)
+				SELECT endpoint_id, gen_random_uuid(), 'test', 5, now() - random() * interval '2 days', now() + (1 + random()) * interval '1 hour'
+				FROM webhook_endpoints, generate_series(1, 50000)`)
+			if analysed {
+				testdb.Exec(t, db, `ANALYZE webhook_deliveries`)
+			}
+			many := buffers()
+			t.Logf("%d buffers without waiting events, and %d with 100,000", none, many)
+			require.LessOrEqual(t, many, 2*none)
+		})
+	}
+}
+
 func TestKafkaKeepsTheOrderOfAnEventThatCommitsLate(t *testing.T) {
 	t.Parallel()
 	w := newTopicWorld(t, kafkarig.New(t))
@@ -61,7 +109,7 @@ func TestKafkaKeepsTheOrderOfAnEventThatCommitsLate(t *testing.T) {
 	p := w.publisher()
 	w.publish(p)
 	w.deliverUnderSnapshot(w.id)
-	require.NoError(t, p.tracker.Advance(t.Context()))
+	require.NoError(t, p.cfg.Tracker.Advance(t.Context()))
 
 	const add = `
 		INSERT INTO webhook_deliveries (endpoint_id, event_id, type, intent_id)
@@ -70,12 +118,12 @@ func TestKafkaKeepsTheOrderOfAnEventThatCommitsLate(t *testing.T) {
 	require.NoError(t, err)
 	written := testdb.Value[time.Time](t, late, add, w.id, "e1")
 	for testdb.Value[bool](t, w.db, `SELECT now() < $1`, written.Add(250*time.Millisecond)) {
-		require.NoError(t, p.tracker.Advance(t.Context()))
+		require.NoError(t, p.cfg.Tracker.Advance(t.Context()))
 	}
 	require.NoError(t, late.Commit(t.Context()))
 	w.exec(add, w.id, "e2")
 
-	require.NotNil(t, p.tracker.Positions())
+	require.NotNil(t, p.cfg.Tracker.Positions())
 	due, err := p.dueTopics(t.Context())
 	require.NoError(t, err)
 	require.Len(t, due, 1)
@@ -91,8 +139,8 @@ func TestKafkaKeepsTheOrderAfterTheClockIsSetBack(t *testing.T) {
 	w.publish(p)
 	w.deliverUnderSnapshot(w.id)
 	var skipped time.Duration
-	p.tracker = position.New(w.db, eventqueue.Queue, func() time.Time { return time.Now().Add(skipped) })
-	require.NoError(t, p.tracker.Advance(t.Context()))
+	p.cfg.Tracker = position.New(w.db, eventqueue.Queue, func() time.Time { return time.Now().Add(skipped) })
+	require.NoError(t, p.cfg.Tracker.Advance(t.Context()))
 
 	// A minute passes while the database's clock is set back by as much. The first event was written halfway through.
 	const add = `

@@ -24,6 +24,8 @@ type kind struct {
 }
 
 var (
+	atOnce = newEventBounds.usual
+
 	good     = kind{eventType: "intent.purchased"}
 	poisoned = kind{eventType: "intent.purchased", poisoned: true}
 )
@@ -171,33 +173,25 @@ func TestProbesFindEventsThatOnlyTheReceiverCanTellApart(t *testing.T) {
 	require.Positive(t, p.accepted.Load())
 }
 
-func TestRefusedEventsDoNotSlowABacklog(t *testing.T) {
+func TestRefusedEventsDoNotRestTheEndpoint(t *testing.T) {
 	t.Parallel()
 	for _, status := range []int{422, 500, 503} {
 		t.Run(strconv.Itoa(status), func(t *testing.T) {
 			t.Parallel()
 			p := newPicky(t, status, isPoisoned)
 			p.add(200, good, good, poisoned)
-			for range 600/atOnce + 1 {
-				_, err := p.sender.round(t.Context(), p.id)
-				require.NoError(t, err)
-			}
+			p.ring(p.id)
 			p.requireAllArrived()
 		})
 	}
 }
 
-func TestRetriesGoAfterNewEventsAndDoNotRestTheEndpoint(t *testing.T) {
+func TestRejectedRetriesDoNotRestTheEndpoint(t *testing.T) {
 	t.Parallel()
 	p := newPicky(t, http.StatusInternalServerError, isPoisoned)
 	p.add(100, good, poisoned)
 	p.ring(p.id)
 	p.exec(`UPDATE webhook_deliveries SET next_at = now()`)
-	p.add(atOnce, good)
-	_, err := p.sender.round(t.Context(), p.id)
-	require.NoError(t, err)
-	p.requireAllArrived()
-
 	p.ring(p.id)
 	require.Equal(t, 100, p.count(countDue+` AND failures >= 2`))
 	p.add(1, good)
@@ -216,17 +210,15 @@ func TestAReceiverThatIsDownGetsOnlyProbes(t *testing.T) {
 				p.add(5, good)
 				p.rest()
 			}
-			require.LessOrEqual(t, len(p.receiver.all()), atOnce+largestProbe)
+			require.LessOrEqual(t, len(p.receiver.all()), 2*atOnce+retryBounds.usual, "each has been sent once, and some again")
 			p.add(200, good)
-			require.LessOrEqual(t, p.rest(), largestProbe)
-			for range 5 {
-				require.Equal(t, 1, p.rest())
+			for range 6 {
+				require.LessOrEqual(t, p.rest(), 2, "a new event and a retry")
 			}
 			p.add(20, good, kind{eventType: "label.voided"}, kind{eventType: "intent.failed", shop: "north"}, kind{eventType: "test", shop: "south"})
 			p.sender = p.newSender(zap.NewNop(), loopback...)
-			require.LessOrEqual(t, p.rest(), largestProbe)
-			for range 5 {
-				require.LessOrEqual(t, p.rest(), 3)
+			for range 6 {
+				require.LessOrEqual(t, p.rest(), 4, "three new events and a retry")
 			}
 			p.down.Store(false)
 			p.rest()
@@ -241,7 +233,7 @@ func TestRetriesAloneShowThatAReceiverIsUnavailable(t *testing.T) {
 	p.add(200, good)
 	p.exec(`UPDATE webhook_deliveries SET failures = 1`)
 	p.down.Store(true)
-	require.Equal(t, []int{atOnce, 1, 1}, []int{p.rest(), p.rest(), p.rest()})
+	require.Equal(t, []int{retryBounds.usual, 1, 1}, []int{p.rest(), p.rest(), p.rest()})
 }
 
 func TestTheLogSaysWhenAnEndpointStartsAndStopsFailing(t *testing.T) {
@@ -260,18 +252,19 @@ func TestTheLogSaysWhenAnEndpointStartsAndStopsFailing(t *testing.T) {
 	require.Equal(t, "a webhook endpoint accepts events again", entries[1].Message)
 }
 
-func TestAProbeAfterALongRestSamplesTheEventsThatHaveArrived(t *testing.T) {
+func TestAProbeIsChosenFromBothEndsOfALongBacklog(t *testing.T) {
 	t.Parallel()
-	p := newPicky(t, http.StatusInternalServerError, isPoisoned)
-	p.add(50, poisoned)
-	p.rest()
-	for range 8 {
-		require.Equal(t, 1, p.rest(), "nothing has arrived")
+	refused := kind{eventType: "label.voided"}
+	for name, before := range map[string]int{"Oldest": 2 * atOnce, "Newest": 2*candidatesPerEnd + 2*atOnce} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			p := newPicky(t, http.StatusInternalServerError, func(k kind) bool { return k == refused })
+			p.add(before, refused)
+			p.add(1, good)
+			p.add(2*candidatesPerEnd+4*atOnce-before, refused)
+			p.ring(p.id)
+			p.rest()
+			p.requireAllArrived()
+		})
 	}
-	p.add(500, poisoned)
-	require.Equal(t, largestProbe, p.rest())
-
-	p.add(3, good, poisoned, poisoned, poisoned, poisoned)
-	p.rest()
-	require.Positive(t, p.accepted.Load())
 }

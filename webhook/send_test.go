@@ -1,21 +1,23 @@
 package webhook
 
 import (
+	"context"
 	"encoding/json/v2"
 	"fmt"
 	"net/http"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 	"uuid"
 
-	"github.com/riverqueue/river"
 	"github.com/stretchr/testify/require"
 	"go.uber.org/zap"
 	"go.uber.org/zap/zaptest/observer"
 
 	"waybill/outbox/jobs"
 	"waybill/outbox/revise"
+	"waybill/test/rig"
 )
 
 // TestSend: what a receiver gets, to the byte.
@@ -100,7 +102,7 @@ func TestSendAgain(t *testing.T) {
 			id, secret := w.endpoint(r.url)
 			w.buy()
 			for range 3 {
-				require.Equal(t, 1, w.ring(id), "not at once")
+				w.ring(id)
 			}
 			require.Len(t, r.all(), 1)
 			w.later()
@@ -144,7 +146,7 @@ func TestSendAgain(t *testing.T) {
 		w, r := newWorld(t), newReceiver(t)
 		id, _ := w.endpoint(r.url)
 		w.buy()
-		due, err := w.sender.take(t.Context(), id, 1) // and dies
+		due, err := w.sender.take(t.Context(), id, wanted{oldest: 1}) // and dies
 		require.NoError(t, err)
 		require.Len(t, due, 1)
 		w.ring(id)
@@ -193,80 +195,100 @@ func TestSendAgain(t *testing.T) {
 // TestABacklog: what has gathered is sent in several rounds, each event once, however many send.
 func TestABacklog(t *testing.T) {
 	t.Parallel()
-	const events = 3*atOnce + 1
+	events := 3*atOnce + 1
 	w, r := newWorld(t), newReceiver(t)
 	id, _ := w.endpoint(r.url)
 	w.exec(`
 		INSERT INTO webhook_deliveries (event_id, endpoint_id, type)
 		SELECT gen_random_uuid(), $1, 'test' FROM generate_series(1, $2)`, id, events)
 	r.will(status(http.StatusInternalServerError))
-	require.Equal(t, 1, w.ring(id))
+	w.ring(id)
 	require.Len(t, r.all(), atOnce)
 	w.later()
-	require.Equal(t, 1, w.ring(id))
-	require.Len(t, r.all(), atOnce+1, "one finds out whether it is back")
+	w.ring(id)
+	require.Len(t, r.all(), atOnce+2, "a new event and a retry find out whether it is back")
 	r.will(nil)
 	w.later()
 	other := w.newSender(zap.NewNop(), loopback...)
 	done := make(chan struct{})
 	go func() {
 		defer close(done)
-		for other.Work(t.Context(), job(jobs.SendEvents{EndpointID: id})) != nil {
-		}
+		_ = other.Work(t.Context(), job(jobs.SendEvents{EndpointID: id}))
 	}()
 	w.ring(id)
 	<-done
-	require.Len(t, r.all(), atOnce+1+events)
+	require.Len(t, r.all(), atOnce+2+events)
 	require.Equal(t, events, w.count(`SELECT count(*) FROM webhook_deliveries WHERE state = 'delivered'`))
 }
 
-func TestOneJobSendsBatchesUntilItsTurnEnds(t *testing.T) {
-	t.Parallel()
-	w, r := newWorld(t), newReceiver(t)
-	id, _ := w.endpoint(r.url)
-	w.exec(`
-		INSERT INTO webhook_deliveries (event_id, endpoint_id, type)
-		SELECT gen_random_uuid(), $1, 'test' FROM generate_series(1, $2)`, id, 3*atOnce)
-	began := time.Now()
-	w.sender.paces.Store(id, pace{limit: atOnce, limitEnds: began.Add(time.Hour)})
-	w.sender.cfg.Now = func() time.Time { return began.Add(time.Duration(len(r.all())/atOnce) * (turn / 2)) }
-
-	var snooze *river.JobSnoozeError
-	require.ErrorAs(t, w.sender.Work(t.Context(), job(jobs.SendEvents{EndpointID: id})), &snooze)
-	require.Len(t, r.all(), 2*atOnce)
-}
-
-// TestOneThatHangsHoldsUpNoOther: whoever sends to an endpoint that hangs is the only one who waits for it,
-// however often it is rung for; and when it has answered, it is looked for what came meanwhile.
-func TestOneThatHangsHoldsUpNoOther(t *testing.T) {
-	t.Parallel()
-	w, slow, quick := newWorld(t), newReceiver(t), newReceiver(t)
-	hangs, goOn := make(chan struct{}, 10), make(chan struct{})
-	slow.will(func(_ http.ResponseWriter, r *http.Request) {
-		hangs <- struct{}{}
+// hanging is an endpoint whose first request stays open until release is called.
+func (w *world) hanging() (id uuid.UUID, r *receiver, release func()) {
+	r = newReceiver(w.t)
+	hangs, goOn := make(chan struct{}), make(chan struct{})
+	r.will(func(_ http.ResponseWriter, req *http.Request) {
+		r.will(nil)
+		close(hangs)
 		select {
 		case <-goOn:
-		case <-r.Context().Done(): // the test has failed
+		case <-req.Context().Done(): // The test has failed.
 		}
 	})
-	slowID, _ := w.endpoint(slow.url)
-	quickID, _ := w.endpoint(quick.url)
+	id, _ = w.endpoint(r.url)
 	w.buy()
-	told := make(chan error, 1)
-	go func() { told <- w.sender.Work(t.Context(), job(jobs.SendEvents{EndpointID: slowID})) }()
+	var working sync.WaitGroup
+	working.Go(func() { _ = w.sender.Work(w.t.Context(), job(jobs.SendEvents{EndpointID: id})) })
 	<-hangs
-	w.buy()
-	for range 5 {
-		require.NoError(t, w.sender.Work(t.Context(), job(jobs.SendEvents{EndpointID: slowID})), "it has somebody already")
+	return id, r, func() {
+		close(goOn)
+		working.Wait()
 	}
-	require.Len(t, slow.all(), 1, "nobody else waits for it")
-	w.ring(quickID)
-	require.Len(t, quick.all(), 2)
-	slow.will(nil)
-	close(goOn)
-	require.Error(t, <-told, "the bell rang meanwhile: the job comes again")
-	w.ring(slowID)
-	require.Len(t, slow.all(), 2)
+}
+
+func TestAnEventThatHangsHoldsUpNoOther(t *testing.T) {
+	t.Parallel()
+	w, other := newWorld(t), newReceiver(t)
+	otherID, _ := w.endpoint(other.url)
+	id, r, release := w.hanging()
+	w.queue(id, 100)
+	w.ring(id)
+	w.ring(otherID)
+	require.Len(t, other.all(), 1)
+	rig.Drain(t, "the other events", func() int { return w.count(countDue) - 1 })
+	require.Equal(t, 1, w.count(countDue+` AND failures = 0`), "the first request is still open")
+	release()
+	require.Len(t, r.all(), 101)
+	require.Zero(t, w.count(countDue))
+}
+
+func TestAStoppingWorkerRecordsItsOpenRequests(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	id, r, release := w.hanging()
+	w.sender.Stop()
+	w.buy()
+	w.ring(id)
+	impatient, cancel := context.WithCancel(t.Context())
+	cancel()
+	require.ErrorContains(t, w.sender.Close(impatient), "requests open")
+
+	next := w.newSender(zap.NewNop(), loopback...)
+	require.NoError(t, next.Work(t.Context(), job(jobs.SendEvents{EndpointID: id})))
+	require.Len(t, r.all(), 2, "the next worker leaves the open request alone")
+	release()
+	require.NoError(t, w.sender.Close(t.Context()))
+	require.Len(t, r.all(), 2)
+	require.Zero(t, w.count(countDue))
+}
+
+func TestAJobThatArrivesDuringTheLastStepIsNotForgotten(t *testing.T) {
+	t.Parallel()
+	c := newCourier(nil, uuid.Nil(), time.Now, zap.NewNop())
+	require.True(t, c.wake())
+	require.False(t, c.wake())
+	require.False(t, c.retire())
+	<-c.woken
+	require.True(t, c.retire())
+	require.True(t, c.wake())
 }
 
 // TestNothingSecretIsLogged: an endpoint's path may be a password.

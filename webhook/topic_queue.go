@@ -14,13 +14,12 @@ import (
 	"waybill/internal/eventqueue"
 )
 
-// topicQueue selects the events that endpoint e publishes next, in order, from start.retries on. A failure of the topic
-// does not count against its events, so failures is 0 unless the broker rejected the record itself. Such an event
-// leaves the queue until its retry is due. An event in the queue whose next_at lies ahead is leased.
-const topicQueue = `
-	FROM webhook_deliveries AS d
-	WHERE d.endpoint_id = e.endpoint_id AND d.state = 'due' AND d.due_since >= start.retries AND (d.failures = 0 OR d.next_at <= now())
-	ORDER BY d.due_since`
+// topicHead returns a subquery for a value of the event d that endpoint e publishes next, from the positions in start on. A failure of the
+// topic does not count against its events, so an event is new unless the broker rejected the record itself.
+func topicHead(value string) string {
+	return `((SELECT ` + value + eventqueue.New("e.endpoint_id", "start.fresh", "true") + `LIMIT 1)
+		UNION ALL (SELECT ` + value + eventqueue.Retries("e.endpoint_id", "start.retries") + `LIMIT 1) LIMIT 1)`
+}
 
 // oneByOne makes Postgres walk a queue in order and look up each event that it joins, whatever the statistics say.
 const oneByOne = bykey.NoScans + bykey.NoBitmaps + bykey.Replan + `,
@@ -33,12 +32,12 @@ func (s *Sender) dueTopics(ctx context.Context) ([]Endpoint, error) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
 	defer cancel()
-	endpoints, args := eventqueue.Endpoints(s.tracker.Positions())
+	endpoints, args := eventqueue.Endpoints(s.cfg.Tracker.Positions())
 	rows, _ := bykey.QueryUnder(ctx, s.db, inIndexOrder, `
 		SELECT e.endpoint_id, e.caller_id, e.url
 		FROM `+endpoints+`
 		WHERE e.disabled_at IS NULL
-			AND CASE WHEN `+isTopic+` THEN (SELECT d.next_at <= clock_timestamp() `+topicQueue+` LIMIT 1) END`, args...)
+			AND CASE WHEN `+isTopic+` THEN `+topicHead(`d.next_at <= clock_timestamp()`)+` END`, args...)
 	due, err := pgx.CollectRows(rows, func(row pgx.CollectableRow) (e Endpoint, err error) {
 		return e, row.Scan(&e.ID, &e.CallerID, &e.URL)
 	})
@@ -54,7 +53,7 @@ func (s *Sender) takeInOrder(ctx context.Context, id uuid.UUID, most int) (due [
 	ctx, cancel := context.WithTimeout(ctx, storeTimeout)
 	defer cancel()
 	err = pgx.BeginFunc(ctx, s.db, func(tx pgx.Tx) error {
-		positions := s.tracker.Current()
+		positions := s.cfg.Tracker.Current()
 		var now time.Time
 		err := tx.QueryRow(ctx, `
 			SELECT clock_timestamp() FROM webhook_endpoints
@@ -67,22 +66,9 @@ func (s *Sender) takeInOrder(ctx context.Context, id uuid.UUID, most int) (due [
 		from, _ := positions.Corrected(now)
 		fresh, retries := eventqueue.Starts(from, id)
 		rows, _ := bykey.QueryUnder(ctx, tx, oneByOne, `
-			WITH fresh AS MATERIALIZED (
-				SELECT endpoint_id, event_id, next_at, due_since
-				FROM webhook_deliveries
-				WHERE endpoint_id = $1 AND state = 'due' AND due_since >= $5 AND failures = 0
-				ORDER BY due_since
-				LIMIT $2
-			), oldest AS MATERIALIZED (
-				SELECT * FROM fresh
-				UNION ALL (
-					SELECT endpoint_id, event_id, next_at, due_since
-					FROM webhook_deliveries
-					WHERE endpoint_id = $1 AND state = 'due' AND due_since >= $6 AND failures > 0 AND next_at <= now()
-						AND due_since <= coalesce((SELECT max(due_since) FROM fresh), 'infinity') -- The backlog has no later retry.
-					ORDER BY due_since
-					LIMIT $4
-				)
+			WITH oldest AS MATERIALIZED (
+				(SELECT endpoint_id, event_id, next_at`+eventqueue.New("$1", "$5", "true")+`LIMIT $2)
+				UNION ALL (SELECT endpoint_id, event_id, next_at`+eventqueue.Retries("$1", "$6")+`LIMIT $4)
 			), taken AS (
 				UPDATE webhook_deliveries AS d
 				SET next_at = clock_timestamp() + make_interval(secs => $3)
@@ -121,13 +107,13 @@ func (s *Sender) renew(ctx context.Context, id uuid.UUID, batch []delivery) erro
 func (s *Sender) logWithOldest(ctx context.Context, id uuid.UUID, t try) error {
 	line, err := t.line()
 	if err == nil {
-		_, from := eventqueue.Starts(s.tracker.Positions(), id)
+		fresh, retries := eventqueue.Starts(s.cfg.Tracker.Positions(), id)
 		_, err = s.db.Exec(ctx, `
 			UPDATE webhook_deliveries AS d SET tries = `+keptTries+` || $2::jsonb
 			WHERE d.endpoint_id = $1 AND d.ended_at IS NULL AND d.event_id = (
-				SELECT (SELECT d.event_id `+topicQueue+` LIMIT 1)
-				FROM (SELECT $1::uuid AS endpoint_id) AS e, (SELECT $3::timestamptz AS retries) AS start
-			)`, replan, id, line, from)
+				SELECT `+topicHead(`d.event_id`)+`
+				FROM (SELECT $1::uuid AS endpoint_id) AS e, (SELECT $3::timestamptz AS fresh, $4::timestamptz AS retries) AS start
+			)`, replan, id, line, fresh, retries)
 	}
 	if err != nil {
 		return fmt.Errorf("logging a failure of endpoint %s: %w", id, err)

@@ -2,20 +2,21 @@
 // [Event], signed according to https://www.standardwebhooks.com.
 //
 // An event is delivered at least once, in no guaranteed order, and with the same id each time. The queue is the table
-// webhook_deliveries, and jobs only trigger delivery. A job serves an endpoint instead of an event, so a failing endpoint
-// occupies only one slot of a worker, whatever its backlog.
+// webhook_deliveries. A job only wakes an endpoint's courier, of which each worker has one.
 //
-// A failure can belong to one event or to the whole receiver, and no status tells them apart. These rules deliver the
-// events that a receiver accepts, without flooding one that is down:
+// A courier has places for open requests, and each response frees its place. New events and due retries are separate lanes with places
+// of their own, so neither delays the other. Each lane follows these rules:
 //
-//   - New events go before retries, and a retry that a working endpoint refuses again does not count against it.
-//   - An endpoint that accepts nothing of a batch rests, for twice as long each time and for up to a minute.
-//   - After a rest it gets all new events, until it has refused 32 in a row. From then on it gets only probes of a few events.
-//   - A probe, and the batches after a recovery, use the events that are least like those that have failed.
+//   - A request that hangs while later ones are accepted is a straggler. It gives up its place, and counts only towards the lane's maximum.
+//   - The places grow while they are all used and the response time stays the same. A longer response time shows a queue at the receiver,
+//     and shrinks them.
+//   - A 429, a 5xx above 500 or a missing response withdraws a place, unless the request was a straggler. Accepted events slowly give it back.
+//   - A failure can belong to one event or to the whole receiver, and no status tells them apart. The lane therefore has an allowance
+//     of requests, which any accepted event renews. Once it is used up, the lane sends only probes, with pauses that double up to 30 seconds.
 //
-// A probe has at most eight events: the newest, and those of other types and shops. A handler that fails on some orders, one
-// type or one shop therefore delays the other events by one rest. The delay can be longer if nearly all new events fail and
-// only their orders tell them apart.
+// A probe has up to three new events: the newest, and those whose type and whose shop have failed least. A handler that fails on some orders,
+// one type or one shop therefore delays the other events by one pause. The delay can be longer if nearly all new events fail and only their
+// orders tell them apart. A failed probe rests the endpoint for all workers.
 //
 // An endpoint can also be a Kafka topic. It shares the tables, the log and redelivery, but [Sender.Publish] delivers its
 // events in order and never gives them up.

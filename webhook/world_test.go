@@ -10,6 +10,7 @@ import (
 	"net/netip"
 	"strconv"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 	"uuid"
@@ -72,6 +73,9 @@ type world struct {
 	sender    *Sender
 	orders    int64
 	shop      string // of the next orders
+
+	// skipped is the time that [world.later] has added to the senders' clock.
+	skipped atomic.Int64
 }
 
 // loopback is where the endpoints of tests are.
@@ -96,10 +100,14 @@ func newWorld(t *testing.T) *world {
 }
 
 func (w *world) newSender(logger *zap.Logger, networks ...netip.Prefix) *Sender {
-	s := NewSender(w.db, Config{Networks: networks, Logger: logger, Registry: prometheus.NewRegistry(), Now: time.Now})
-	w.t.Cleanup(s.Close)
+	s := NewSender(w.db, Config{
+		Networks: networks, Tracker: w.box.Maintenance.Events, Logger: logger, Registry: prometheus.NewRegistry(), Now: w.now,
+	})
+	w.t.Cleanup(func() { require.NoError(w.t, s.Close(context.WithoutCancel(w.t.Context()))) })
 	return s
 }
+
+func (w *world) now() time.Time { return time.Now().Add(time.Duration(w.skipped.Load())) }
 
 func (w *world) exec(sql string, args ...any) {
 	w.t.Helper()
@@ -141,14 +149,10 @@ func (w *world) endpoint(url string) (uuid.UUID, string) {
 	return id, secret
 }
 
-// ring has the sender work for an endpoint until it has nothing more to do, and returns how often.
-func (w *world) ring(id uuid.UUID) (rounds int) {
+// ring has the sender work for an endpoint until it has nothing more to do.
+func (w *world) ring(id uuid.UUID) {
 	w.t.Helper()
-	for err := river.JobSnooze(0); err != nil; rounds++ {
-		err = w.sender.Work(w.t.Context(), job(jobs.SendEvents{EndpointID: id}))
-		require.Less(w.t, rounds, 100)
-	}
-	return rounds
+	require.NoError(w.t, w.sender.Work(w.t.Context(), job(jobs.SendEvents{EndpointID: id})))
 }
 
 // later lets all that is waited for come.
@@ -156,6 +160,7 @@ func (w *world) later() {
 	w.t.Helper()
 	w.exec(`UPDATE webhook_deliveries SET next_at = now() WHERE state = 'due'`)
 	w.exec(`UPDATE webhook_endpoints SET rests_until = now()`)
+	w.skipped.Add(int64(longestRest))
 }
 
 // receiver is an endpoint that answers as it is told, and keeps what it heard.

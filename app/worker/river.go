@@ -85,8 +85,7 @@ const (
 	// asideCooldown is the shortest time between two fetches from the queues that no packer waits for.
 	asideCooldown = 100 * time.Millisecond
 
-	// endpointsAtOnce is how many endpoints a worker sends events to at the same time. One that hangs holds one
-	// of the places for 15 seconds, and rests for longer.
+	// endpointsAtOnce bounds the jobs that wait for a webhook endpoint. An endpoint has at most one, for up to 30 seconds.
 	endpointsAtOnce = 200
 
 	// Searches are rare, so their queue is small.

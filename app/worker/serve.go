@@ -174,6 +174,7 @@ func (w *worker) open(ctx context.Context, carriers *catalog.Catalog, getenv fun
 	}
 	w.sender = webhook.NewSender(w.pool, webhook.Config{
 		Networks: w.settings.WebhookNetworks,
+		Tracker:  w.outbox.Maintenance.Events,
 		Keyring:  w.keyring,
 		Held:     w.outbox.Inert,
 		Logger:   w.logger.Named("webhook"),
@@ -241,7 +242,7 @@ func (w *worker) serve(ctx, alive context.Context, admin *service.Admin) (err er
 	defer stopLoops()
 	running := w.housekeeping(ctx)
 	running.Go(func() { w.driver.Watch(ctx, !w.settings.ThroughPooler(), w.logger) })
-	running.Go(func() { w.sender.Watch(ctx) })
+	running.Go(func() { w.outbox.Maintenance.Events.Run(ctx, w.logger) })
 	if w.kafka != nil {
 		running.Go(func() { w.sender.Publish(ctx, w.kafka) })
 	}
@@ -265,19 +266,17 @@ func (w *worker) stop(alive context.Context) error {
 	ctx, cancel := context.WithTimeout(alive, max(w.longestLease, webhook.Timeout)+stopMargin)
 	defer cancel()
 	w.driver.StopWaiting()
+	w.sender.Stop()
 	if err := w.river.Stop(ctx); err != nil {
 		return fmt.Errorf("stopping River with calls in flight; their intents will be taken over: %w", err)
 	}
-	return nil
+	return w.sender.Close(ctx)
 }
 
 // close ends what open has made; it may be incomplete.
 func (w *worker) close(alive context.Context) (err error) {
 	ctx, cancel := context.WithTimeout(alive, stopMargin)
 	defer cancel()
-	if w.sender != nil {
-		w.sender.Close()
-	}
 	if w.outbox != nil {
 		err = w.outbox.Close(ctx)
 	}

@@ -1,4 +1,7 @@
 // Package eventqueue divides the undelivered events into the lanes of package [position].
+//
+// Each endpoint has two lanes with an index each. New events are in the order of due_since, and events that have failed are in the
+// order of their next attempt. No query therefore reads an event that waits for a later retry.
 package eventqueue
 
 import (
@@ -11,15 +14,35 @@ import (
 	"waybill/internal/position"
 )
 
-// Lane holds an endpoint's events that have not failed yet, by due_since. With Retries, it also holds those whose retry
-// is due. An event that waits for its retry is in no lane, so it holds no position back.
+// Lane holds an endpoint's events that have not failed yet, or its retries.
 type Lane struct {
 	Endpoint uuid.UUID
 	Retries  bool
 }
 
+// Tracker keeps the positions in all endpoints' events.
+type Tracker = position.Tracker[Lane]
+
 // Positions are the positions in all endpoints' events.
 type Positions = position.Positions[Lane]
+
+// New returns the rest of a query for an endpoint's new events d that meet a condition, from a position on. It includes the
+// events that a worker has leased, whose next_at lies ahead.
+func New(endpoint, from, condition string) string {
+	return ` FROM webhook_deliveries AS d
+		WHERE d.endpoint_id = ` + endpoint + ` AND d.ended_at IS NULL AND d.failures = 0 AND d.due_since >= ` + from + ` AND ` + condition + `
+		ORDER BY d.due_since `
+}
+
+// Ready is [New] without the leased events.
+func Ready(endpoint, from string) string { return New(endpoint, from, `d.next_at <= now()`) }
+
+// Retries returns the rest of a query for an endpoint's due retries d, from a position on.
+func Retries(endpoint, from string) string {
+	return ` FROM webhook_deliveries AS d
+		WHERE d.endpoint_id = ` + endpoint + ` AND d.ended_at IS NULL AND d.failures > 0 AND d.next_at BETWEEN ` + from + ` AND now()
+		ORDER BY d.next_at `
+}
 
 // Starts returns the positions of an endpoint's new events, and of its retries.
 func Starts(from Positions, endpoint uuid.UUID) (fresh, retries time.Time) {
@@ -46,25 +69,20 @@ func Endpoints(from Positions) (sql string, args []any) {
 
 // Queue describes the undelivered events.
 var Queue = position.Queue[Lane]{
-	Name: "events", Tables: []string{"webhook_deliveries"}, Indexes: []string{"webhook_deliveries_due"},
+	Name: "events", Tables: []string{"webhook_deliveries"}, Indexes: []string{"webhook_deliveries_new", "webhook_deliveries_retries"},
 	Heads: func(batch *pgx.Batch, from Positions, found func(Lane, *time.Time)) {
-		const undelivered = `SELECT d.due_since FROM webhook_deliveries AS d WHERE d.endpoint_id = e.endpoint_id AND d.state = 'due'`
 		endpoints, args := Endpoints(from)
-		// The second search begins where the first has ended, so that no dead row is read twice.
 		batch.Queue(`
-			SELECT e.endpoint_id, first.due_since, CASE WHEN first.due_since IS NOT NULL THEN (
-				`+undelivered+` AND d.due_since >= greatest(first.due_since, start.fresh) AND d.failures = 0 ORDER BY d.due_since LIMIT 1
-			) END
-			FROM `+endpoints+`
-			LEFT JOIN LATERAL (
-				`+undelivered+` AND d.due_since >= start.retries AND (d.failures = 0 OR d.next_at <= now()) ORDER BY d.due_since LIMIT 1
-			) AS first ON true`, args...,
+			SELECT e.endpoint_id,
+				(SELECT d.due_since`+New("e.endpoint_id", "start.fresh", "true")+`LIMIT 1),
+				(SELECT d.next_at`+Retries("e.endpoint_id", "start.retries")+`LIMIT 1)
+			FROM `+endpoints, args...,
 		).Query(func(rows pgx.Rows) error {
 			var id uuid.UUID
-			var first, fresh *time.Time
-			_, err := pgx.ForEachRow(rows, []any{&id, &first, &fresh}, func() error {
-				found(Lane{Endpoint: id, Retries: true}, first)
+			var fresh, retry *time.Time
+			_, err := pgx.ForEachRow(rows, []any{&id, &fresh, &retry}, func() error {
 				found(Lane{Endpoint: id}, fresh)
+				found(Lane{Endpoint: id, Retries: true}, retry)
 				return nil
 			})
 			return err

@@ -13,7 +13,6 @@ import (
 
 	"waybill/internal/bykey"
 	"waybill/internal/eventqueue"
-	"waybill/internal/position"
 	"waybill/outbox/internal/txn"
 	"waybill/outbox/internal/waiters"
 	"waybill/outbox/jobs"
@@ -96,16 +95,15 @@ func Publish(
 }
 
 // Requeue enqueues a job for every endpoint with due deliveries.
-func Requeue(ctx context.Context, runner txn.Runner, client *river.Client[pgx.Tx], tracker *position.Tracker[eventqueue.Lane]) error {
-	endpoints, args := eventqueue.Endpoints(tracker.Next(ctx))
+func Requeue(ctx context.Context, runner txn.Runner, client *river.Client[pgx.Tx], from eventqueue.Positions) error {
+	endpoints, args := eventqueue.Endpoints(from)
 	err := runner.InTx(ctx, "ring_events", func(ctx context.Context, tx pgx.Tx) error {
 		rows, err := bykey.QueryUnder(ctx, tx, bykey.Settings+bykey.NoBitmaps, `
 			SELECT e.endpoint_id
 			FROM `+endpoints+`
-			WHERE CASE WHEN e.disabled_at IS NULL AND (e.rests_until IS NULL OR e.rests_until <= now()) THEN (
-				SELECT true FROM webhook_deliveries AS d
-				WHERE d.endpoint_id = e.endpoint_id AND d.state = 'due' AND d.due_since >= start.retries AND d.next_at <= now()
-				ORDER BY d.due_since LIMIT 1
+			WHERE CASE WHEN e.disabled_at IS NULL AND (e.rests_until IS NULL OR e.rests_until <= now()) THEN coalesce(
+				(SELECT true`+eventqueue.Ready("e.endpoint_id", "start.fresh")+`LIMIT 1),
+				(SELECT true`+eventqueue.Retries("e.endpoint_id", "start.retries")+`LIMIT 1)
 			) END`, args...)
 		if err != nil {
 			return err

@@ -40,8 +40,10 @@ type Service struct {
 	requeuer jobs.Requeuer
 	metrics  *Metrics
 
+	// Events has the positions in the queue of events, which the webhook sender shares. A worker must run it.
+	Events *eventqueue.Tracker
+
 	// Each task that reads a queue starts from a remembered position.
-	events    *position.Tracker[eventqueue.Lane]
 	keys      position.Single
 	documents map[string]position.Single // by table
 }
@@ -51,7 +53,7 @@ func New(requeuer jobs.Requeuer, metrics *Metrics, now func() time.Time) *Servic
 	db := requeuer.Txn.DB
 	s := &Service{
 		txn: requeuer.Txn, requeuer: requeuer, metrics: metrics,
-		events:    position.New(db, eventqueue.Queue, now),
+		Events:    position.New(db, eventqueue.Queue, now),
 		keys:      position.NewSingle(db, position.ByTime("idempotency_keys", "idempotency_keys_expiry", "state = 'completed'", "expires_at"), now),
 		documents: map[string]position.Single{},
 	}
@@ -77,7 +79,7 @@ func (s *Service) ReplaceLostJobs(ctx context.Context) (int, error) {
 
 // RequeueEvents enqueues a job for every webhook endpoint with due deliveries.
 func (s *Service) RequeueEvents(ctx context.Context) error {
-	return events.Requeue(ctx, s.txn, s.requeuer.Client, s.events)
+	return events.Requeue(ctx, s.txn, s.requeuer.Client, s.Events.Positions())
 }
 
 // Gauge updates the metrics that are computed from the database.

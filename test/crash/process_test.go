@@ -124,6 +124,7 @@ func (w *world) start(faults ...breakage) *process {
 	}
 	p.manifests, p.manifester = p.box.Manifests(accountNames(accounts)), p.box.NewManifester(accounts)
 	p.sender = webhook.NewSender(w.lent, webhook.Config{
+		Tracker:  p.box.Maintenance.Events,
 		Networks: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")},
 		Logger:   w.logger.With(zap.String("process", p.name)), Registry: prometheus.NewRegistry(), Now: time.Now,
 	})
@@ -227,7 +228,7 @@ func (p *process) end() error {
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(p.ctx), 5*time.Second)
 	defer cancel()
 	err := p.box.Close(ctx)
-	p.sender.Close()
+	_ = p.sender.Close(ctx)
 	if p.connector != nil {
 		p.connector.Close()
 	}
