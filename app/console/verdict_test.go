@@ -134,4 +134,8 @@ func TestAReplacementWarnsIfItsParcelHasLeftWithTheEarlierLabel(t *testing.T) {
 	v.exec(scan, lost)
 	v.follow(lost, reshipped)
 	require.Equal(t, "good: This parcel may ship.", v.verdict(reshipped))
+
+	// An order with void_previous expects the earlier label to be unused.
+	v.exec(`UPDATE labels SET void_state = 'refused', void_requested_at = replaced_at WHERE intent_id = $1`, lost)
+	require.Equal(t, "warn: Check this parcel before it ships. "+cautions["earlier_left"], v.verdict(reshipped))
 }

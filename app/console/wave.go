@@ -67,7 +67,13 @@ func (c *Console) printWave(r *request) error {
 		if err != nil {
 			return err
 		}
-		job.Intents = jammed.Intents()
+		if job.Intents = jammed.Intents(); len(jammed) > 0 && len(restOf(w, jammed).Now) == 0 {
+			notice := "Marked " + count(len(job.Intents), "label") + " as not printed."
+			if err := c.Sessions.SetNotice(r.Context(), r.token, notice); err != nil {
+				return err
+			}
+			return r.redirect(fmt.Sprintf("%s/waves/%d?%s", root, w.No, r.filterQuery().Encode()))
+		}
 	case first < 1 || first > last || last > len(w.Intents):
 		return invalid("Enter a range of labels from 1 to %d.", len(w.Intents))
 	case job.Reprint:

@@ -174,13 +174,26 @@ func TestAReprintContinuesFromTheScannedPiece(t *testing.T) {
 
 	scanned := v.get("/orders?q=P22").requireStatus(t, http.StatusSeeOther).header.Get("Location")
 	require.Contains(t, v.sees(strings.TrimPrefix(scanned, root), "You scanned piece 2 of 3").body, `href="/console/waves/1?after=2&piece=2">Reprint the wave after piece 2`)
-	v.sees("/waves/1?after=2&piece=2", "The reprint has 2 pages", "It leaves out 1 label that must stay back")
+	v.sees("/waves/1?after=2&piece=2", "The reprint has 2 pages", "Waybill leaves out 1 label that must stay back")
 	require.Equal(t, "23 4", v.prints("/waves/1", "after", "2", "piece", "2", "resume", "1"))
 	v.sees("/waves/1?after=4", "Nothing followed label 4")
 
 	v.exec(`UPDATE labels SET held = false`)
 	v.sees("/waves", "Wave 1 still has 1 label to print")
 	require.Equal(t, "3", v.prints("/waves/1", "first", "1", "last", "4"))
+}
+
+func TestAJamBeforeStoppedLabelsOnlyMarksThemAsNotPrinted(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Operator)
+	v.stock(1, 3)
+	require.Equal(t, "1 2 3", v.printsNext())
+	v.exec(`UPDATE labels SET held = true WHERE order_id > 1`)
+	v.sees("/waves/1?after=1", "Mark the rest as not printed")
+	v.post("/waves/1", "after", "1", "resume", "1").requireStatus(t, http.StatusSeeOther)
+	v.sees("/waves/1", "Marked 2 labels as not printed")
+	v.exec(`UPDATE labels SET held = false`)
+	require.Equal(t, "2 3", v.prints("/waves/1", "first", "1", "last", "3"))
 }
 
 func TestFetchedLabelsAreOfferedSeparately(t *testing.T) {

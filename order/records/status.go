@@ -34,12 +34,14 @@ var StatusSQL = `CASE
 	ELSE 'no_label'
 END`
 
-// cautionsSQL lists what a packer must know about the other versions of a label l, besides its need of a confirmation.
+// cautionsSQL lists what a packer must know about the other versions of a label l, besides its need of a confirmation. A label
+// that replaces a scanned one normally ships a lost parcel again, unless its order had void_previous.
 var cautionsSQL = `(
 	SELECT array_remove(ARRAY[
 		CASE WHEN bool_or(NOT v.later AND (SELECT ` + onABox + ` FROM labels AS l WHERE l.label_id = v.label_id)) THEN 'earlier_printed' END,
 		CASE WHEN bool_or(NOT v.later AND (
-			SELECT ` + leftAfterReplacement + ` FROM labels AS l JOIN label_tracking AS lt USING (label_id) WHERE l.label_id = v.label_id
+			SELECT ` + leftAfterReplacement + ` OR lt.state = 'scanned' AND l.void_requested_at = l.replaced_at
+			FROM labels AS l JOIN label_tracking AS lt USING (label_id) WHERE l.label_id = v.label_id
 		)) THEN 'earlier_left' END,
 		CASE WHEN bool_or(v.later AND v.state = 'cancelled') THEN 'later_cancelled' END
 	], NULL) FROM ` + shippable.Versions("l") + `)`
