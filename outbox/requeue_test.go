@@ -286,8 +286,7 @@ func TestJobsAreDatedByTheDatabase(t *testing.T) {
 		SELECT count(*)
 		FROM river_job AS j
 		JOIN label_intents AS i ON i.intent_id::text = j.args ->> 'intent_id'
-		-- Both are now(): of one transaction, and of no other clock.
-		WHERE i.intent_id = $1 AND j.scheduled_at = i.created_at AND j.state = 'available'`, id))
+		WHERE i.intent_id = $1 AND j.created_at = i.created_at AND j.scheduled_at BETWEEN i.created_at AND now() AND j.state = 'available'`, id))
 }
 
 // TestAClockSetBackKeepsNoJobWaiting: what was ordered while the database's clock was ahead begins soon after it is right

@@ -1,8 +1,10 @@
 // Package jobqueue finds River's jobs without reading the finished ones: by id, or in the lanes of package [position].
+// It also dates the jobs so that no position hides them, for which it edits River's SQL.
 package jobqueue
 
 import (
 	"context"
+	"fmt"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -19,8 +21,8 @@ const frontLead = 200 * 365 * 24 * time.Hour
 const lowestPriority = 4
 
 var (
-	// lastFront is the latest time of a job at the front.
-	lastFront = time.Unix(0, 0)
+	// LastFront is the latest time of a job at the front. A new job with this ScheduledAt goes to the end of the front.
+	LastFront = time.Unix(0, 0)
 
 	endOfTime = time.Date(9999, 1, 1, 0, 0, 0, 0, time.UTC)
 )
@@ -30,7 +32,20 @@ func Front(now time.Time) time.Time { return now.Add(-frontLead) }
 
 // AtFront reports whether a job's ScheduledAt came from [Front].
 func AtFront(scheduledAt time.Time) bool {
-	return !scheduledAt.IsZero() && !scheduledAt.After(lastFront)
+	return !scheduledAt.IsZero() && !scheduledAt.After(LastFront)
+}
+
+// Now is SQL for the ScheduledAt of a job that becomes available. Unlike now(), it is read after the statement has locked
+// river_job, as package [position] requires. The jobs of one statement share a value, so they stay in the order of their ids.
+const Now = `(SELECT clock_timestamp())`
+
+// Key returns SQL for the ScheduledAt of a job that is wanted at a time, which may be NULL or already past.
+func Key(wanted string) string { return `greatest(` + wanted + `, ` + Now + `)` }
+
+// DateNewJobs edits River's INSERT, which would date a job with the start of its transaction.
+var DateNewJobs = Edit{
+	Old: `coalesce(scheduled_at, now())`,
+	New: fmt.Sprintf(`CASE WHEN scheduled_at <= 'epoch' THEN %s - interval '%.0f hours' ELSE %s END`, Now, frontLead.Hours(), Key("scheduled_at")),
 }
 
 // MatchJob joins river_job to an id. The condition on the state is always true. The index of the queues ends with the id, and
@@ -75,14 +90,14 @@ func Ranges(lanes []Lane, from Positions, params ...any) *columns.Table {
 			if l.Front {
 				return Front(from[*l])
 			}
-			if !from[*l].After(lastFront) {
-				return lastFront.Add(time.Microsecond)
+			if !from[*l].After(LastFront) {
+				return LastFront.Add(time.Microsecond)
 			}
 			return from[*l]
 		}),
 		columns.Of("last", "timestamptz", func(l *Lane) time.Time {
 			if l.Front {
-				return lastFront
+				return LastFront
 			}
 			return endOfTime
 		}))
@@ -92,7 +107,7 @@ func Ranges(lanes []Lane, from Positions, params ...any) *columns.Table {
 func Queue(queues []string) position.Queue[Lane] {
 	lanes := Lanes(queues...)
 	return position.Queue[Lane]{
-		Name: "jobs", Tables: []string{"river_job"}, Slack: time.Second, Indexes: []string{"river_job_prioritized_fetching_index"},
+		Name: "jobs", Tables: []string{"river_job"}, Indexes: []string{"river_job_prioritized_fetching_index"},
 		Heads: func(batch *pgx.Batch, from Positions, found func(Lane, *time.Time)) {
 			ranges := Ranges(lanes, from)
 			batch.Queue(`

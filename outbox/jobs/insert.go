@@ -55,7 +55,7 @@ func Insert[T river.JobArgs](ctx context.Context, tx pgx.Tx, client *river.Clien
 // InsertParams is Insert for jobs with their own queue or priority.
 func InsertParams(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx], jobs []river.InsertManyParams) error {
 	for batch := range slices.Chunk(jobs, batchSize) {
-		inserted, err := client.InsertManyTx(ctx, tx, batch)
+		inserted, err := client.InsertManyTx(ctx, datingTx{tx}, batch)
 		if err != nil {
 			return fmt.Errorf("inserting %d jobs: %w", len(batch), err)
 		}
@@ -66,6 +66,18 @@ func InsertParams(ctx context.Context, tx pgx.Tx, client *river.Client[pgx.Tx], 
 		}
 	}
 	return nil
+}
+
+// datingTx applies [jobqueue.DateNewJobs] to the statement with which River inserts jobs.
+type datingTx struct{ pgx.Tx }
+
+// Query implements [pgx.Tx].
+func (t datingTx) Query(ctx context.Context, sql string, args ...any) (pgx.Rows, error) {
+	sql, err := jobqueue.Edited(sql, jobqueue.DateNewJobs)
+	if err != nil {
+		return nil, err
+	}
+	return t.Tx.Query(ctx, sql, args...)
 }
 
 // QueueDelete deletes finished jobs in the batch that stores their results. Letting River complete and

@@ -11,6 +11,7 @@ import (
 	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/riverqueue/river"
 
+	"waybill/internal/jobqueue"
 	"waybill/internal/position"
 	"waybill/outbox/internal/txn"
 	"waybill/outbox/problem"
@@ -59,7 +60,7 @@ func (r Requeuer) ReviveAbandoned(ctx context.Context) (int, error) {
 	err := r.Txn.ForScans().InTx(ctx, "revive", func(ctx context.Context, tx pgx.Tx) error {
 		tag, err := tx.Exec(ctx, `
 			UPDATE river_job AS j
-			SET state = 'available', scheduled_at = now()
+			SET `+makeDue+`
 			WHERE ctid = ANY (ARRAY(
 				SELECT j.ctid
 				FROM river_job AS j
@@ -140,7 +141,7 @@ func freeMisdated(ctx context.Context, tx pgx.Tx) (int, error) {
 		Kinds, unserved, riverAhead)
 }
 
-const makeDue = `state = 'available', scheduled_at = now()`
+const makeDue = `state = 'available', scheduled_at = ` + jobqueue.Now
 
 // wake applies a change to unlocked jobs that match the condition. It uses no join, because Postgres would run the subquery
 // once for each job while the statistics say that there are none.

@@ -14,7 +14,6 @@ import (
 	"github.com/riverqueue/river/riverdriver/riverpgxv5"
 	"github.com/riverqueue/river/rivertype"
 
-	"waybill/internal/bykey"
 	"waybill/internal/jobqueue"
 	"waybill/internal/position"
 )
@@ -39,7 +38,7 @@ func New(pool *pgxpool.Pool, queues []string, scheduler Scheduler, now func() ti
 	w := newWatcher(pool, queues, position.New(pool, jobqueue.Queue(queues), now), driver.GetListener(&riverdriver.GetListenenerParams{}))
 	running, stop := context.WithCancel(context.Background()) //nolint:forbidigo // It is only a signal, and no query uses it.
 	return Driver{Driver: driver, watcher: w, stop: stop, executor: executor{
-		Executor: driver.GetExecutor(), fetching: byKey(pool, bykey.NoBitmaps), finishing: byKey(pool, bykey.Replan),
+		Executor: driver.GetExecutor(), fetching: fetchPatch.executor(pool, pool), finishing: finishPatch.executor(pool, pool),
 		pool: pool, watcher: w, scheduler: scheduler, running: running,
 	}}
 }
@@ -64,7 +63,7 @@ func (d Driver) GetExecutor() riverdriver.Executor { return d.executor }
 type executor struct {
 	riverdriver.Executor
 
-	// These run the two statements that every job needs. The plan of the second depends on the number of its jobs.
+	// These run the two statements that every job needs.
 	fetching, finishing riverdriver.Executor
 
 	pool      *pgxpool.Pool
@@ -122,4 +121,25 @@ func (executor) JobGetCancelRequested(context.Context, *riverdriver.JobGetCancel
 func (e executor) LeaderResign(ctx context.Context, term *riverdriver.LeaderResignParams) (bool, error) {
 	tag, err := e.pool.Exec(ctx, `DELETE FROM river_leader WHERE leader_id = $1 AND elected_at = $2`, term.LeaderID, term.ElectedAt)
 	return tag.RowsAffected() > 0, err
+}
+
+// Begin implements [riverdriver.Executor]. River's scheduler runs in such a transaction.
+func (e executor) Begin(ctx context.Context) (riverdriver.ExecutorTx, error) {
+	tx, err := e.Executor.Begin(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return executorTx{ExecutorTx: tx, pool: e.pool}, nil
+}
+
+type executorTx struct {
+	riverdriver.ExecutorTx
+
+	pool *pgxpool.Pool
+}
+
+// JobSchedule takes linear time, whatever the table's statistics are. River's own plan can be quadratic, and then exceeds
+// the scheduler's timeout at a few thousand jobs.
+func (e executorTx) JobSchedule(ctx context.Context, params *riverdriver.JobScheduleParams) ([]*riverdriver.JobScheduleResult, error) {
+	return schedulePatch.executor(e.pool, riverpgxv5.New(e.pool).UnwrapTx(e.ExecutorTx)).JobSchedule(ctx, params)
 }

@@ -34,37 +34,30 @@ func TestNoCallIsBrokenOff(t *testing.T) {
 	require.Empty(t, cancelled)
 }
 
-// TestABacklogIsScheduledInOneGo: the jobs of a long outage become available together, however few there were to
-// schedule when Postgres last looked.
-func TestABacklogIsScheduledInOneGo(t *testing.T) {
-	t.Parallel()
-	const backlog = 300
-	url := testdb.URL(t)
-	db := testdb.Pool(t, url)
-	testdb.Exec(t, db, `
-		INSERT INTO river_job (state, args, kind, max_attempts, queue, unique_key, unique_states)
-		SELECT 'available', '{}', 'buy_label', 100, 'labels', int4send(n), B'11110101'
-		FROM generate_series(1, $1::integer) AS n;`, backlog)
-	testdb.Exec(t, db, `ANALYZE river_job`)
-	testdb.Exec(t, db, `UPDATE river_job SET state = 'scheduled'`)
+// finish stores the result of a running job, as River's completer does.
+func finish(t *testing.T, e riverdriver.Executor, id int64, state rivertype.JobState, at *time.Time) *rivertype.JobRow {
+	t.Helper()
+	ended, err := e.JobSetStateIfRunningMany(t.Context(), &riverdriver.JobSetStateIfRunningManyParams{
+		ID: []int64{id}, State: []rivertype.JobState{state}, Attempt: []*int{nil}, ErrData: [][]byte{nil},
+		FinalizedAt: make([]*time.Time, 1), MetadataDoMerge: []bool{false}, MetadataUpdates: [][]byte{nil}, ScheduledAt: []*time.Time{at},
+	})
+	require.NoError(t, err)
+	require.Len(t, ended, 1)
+	return ended[0]
+}
 
-	// schedule makes them available, for a moment, and returns how often River's table was searched for that.
-	schedule := func(e riverdriver.Executor) int {
-		tx, err := e.Begin(t.Context())
-		require.NoError(t, err)
-		defer func() { require.NoError(t, tx.Rollback(t.Context())) }()
-		searches := func() (n int) {
-			require.NoError(t, tx.QueryRow(t.Context(), `
-				SELECT idx_scan + seq_scan FROM pg_stat_xact_user_tables WHERE relname = 'river_job'`).Scan(&n))
-			return n
-		}
-		before := searches() // Of the session's last transaction, which may not be counted elsewhere yet.
-		made, err := tx.JobSchedule(t.Context(), &riverdriver.JobScheduleParams{Max: 10 * backlog})
-		require.NoError(t, err)
-		require.Len(t, made, backlog)
-		return searches() - before
-	}
-	require.Less(t, schedule(newDriver(testdb.Pool(t, url), upTo(1)).GetExecutor()), 3*backlog)
+const addRunningJob = `
+	INSERT INTO river_job (state, args, kind, max_attempts, queue, attempted_at) VALUES ('running', '{}', 'buy_label', 100, 'labels', now())
+	RETURNING id`
+
+func TestAPollFollowsAPostponedJob(t *testing.T) {
+	t.Parallel()
+	db := testdb.New(t)
+	driver := newDriver(db, upTo(1))
+	finish(t, driver.GetExecutor(), testdb.Value[int64](t, db, addRunningJob), rivertype.JobStateScheduled, new(time.Now().Add(time.Hour)))
+	require.Empty(t, driver.watcher.stirred, "the job is not available")
+	finish(t, driver.GetExecutor(), testdb.Value[int64](t, db, addRunningJob), rivertype.JobStateAvailable, new(time.Now()))
+	require.Len(t, driver.watcher.stirred, 1)
 }
 
 // River's own notifications are part of its transactions. If the first failed, no retry would ever run. If the second

@@ -3,7 +3,6 @@ package riverpatch
 import (
 	"slices"
 	"testing"
-	"time"
 
 	"github.com/jackc/pgx/v5"
 	"github.com/jackc/pgx/v5/pgxpool"
@@ -44,13 +43,8 @@ func TestNoFetchReadsTheBacklog(t *testing.T) {
 			fetched, err := e.JobGetAvailable(t.Context(), &riverdriver.JobGetAvailableParams{ClientID: "test", Queue: "labels", MaxAttemptedBy: 1, MaxToLock: 1})
 			require.NoError(t, err)
 			require.Len(t, fetched.Jobs, 1)
-			ended, err := e.JobSetStateIfRunningMany(t.Context(), &riverdriver.JobSetStateIfRunningManyParams{
-				ID: []int64{fetched.Jobs[0].ID}, State: []rivertype.JobState{rivertype.JobStateRetryable}, Attempt: []*int{nil}, ErrData: [][]byte{nil},
-				FinalizedAt: make([]*time.Time, 1), MetadataDoMerge: []bool{false}, MetadataUpdates: [][]byte{nil}, ScheduledAt: make([]*time.Time, 1),
-			})
-			require.NoError(t, err)
-			require.Len(t, ended, 1)
-			require.Equal(t, rivertype.JobStateRetryable, ended[0].State)
+			require.Equal(t, rivertype.JobStateRetryable, finish(t, e, fetched.Jobs[0].ID, rivertype.JobStateRetryable, nil).State)
+			require.Equal(t, rivertype.JobStateRetryable, finish(t, e, fetched.Jobs[0].ID, rivertype.JobStateAvailable, nil).State, "it no longer runs")
 		}
 		executed := plans()
 		require.GreaterOrEqual(t, len(executed), 3)

@@ -7,9 +7,11 @@ import (
 
 	"github.com/riverqueue/river/riverdriver"
 	"github.com/riverqueue/river/rivertype"
+	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"waybill/internal/jobqueue"
+	"waybill/internal/position"
 	"waybill/test/testdb"
 )
 
@@ -83,4 +85,39 @@ func TestFetchesKeepTheirOrderBehindDeadJobs(t *testing.T) {
 	require.NoError(t, driver.watcher.tracker.Advance(t.Context()))
 	require.Equal(t, []string{"labels"}, busy())
 	require.Equal(t, []string{"retried"}, fetch(10))
+}
+
+// River takes a postponed job's time from the worker's clock, and may store it or act on it much later.
+func TestPostponedJobsDoNotReturnBehindThePosition(t *testing.T) {
+	t.Parallel()
+	db := testdb.Pool(t, testdb.URL(t))
+	testdb.HoldSnapshot(t, db)
+	testdb.Exec(t, db, addUniqueJobs, "available", position.Cheap)
+	testdb.Exec(t, db, `DELETE FROM river_job`)
+	driver := newDriver(db, upTo(10))
+	require.NoError(t, driver.watcher.tracker.Advance(t.Context()))
+	require.NotNil(t, driver.watcher.tracker.Positions())
+	e := driver.GetExecutor()
+	fetch := func() int {
+		fetched, err := e.JobGetAvailable(t.Context(), &riverdriver.JobGetAvailableParams{ClientID: "test", Queue: "labels", MaxAttemptedBy: 1, MaxToLock: 10})
+		require.NoError(t, err)
+		return len(fetched.Jobs)
+	}
+
+	id := testdb.Value[int64](t, db, addRunningJob)
+	finish(t, e, id, rivertype.JobStateAvailable, new(time.Now().Add(-time.Minute)))
+	assert.Equal(t, 1, fetch(), "a snooze that was stored late")
+
+	testdb.Exec(t, db, addUniqueJobs, "retryable", 1)
+	require.Equal(t, 1, schedule(t, e))
+	assert.Equal(t, 1, fetch(), "a retry that was scheduled late")
+
+	later := time.Now().Add(time.Hour).Truncate(time.Second)
+	require.WithinDuration(t, later, finish(t, e, testdb.Value[int64](t, db, addRunningJob), rivertype.JobStateScheduled, &later).ScheduledAt, 0)
+	tx, err := e.Begin(t.Context())
+	require.NoError(t, err)
+	defer func() { require.NoError(t, tx.Rollback(t.Context())) }()
+	early, err := tx.JobSchedule(t.Context(), &riverdriver.JobScheduleParams{Max: 10, Now: &later})
+	require.NoError(t, err)
+	require.WithinDuration(t, later, early[0].Job.ScheduledAt, 0, "a job that is made available early keeps its time")
 }

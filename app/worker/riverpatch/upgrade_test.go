@@ -22,7 +22,7 @@ func TestMain(m *testing.M) { test.Main(m) }
 type spy struct {
 	Driver
 
-	fetched, polledCancellations atomic.Bool
+	fetched, polledCancellations, scheduled atomic.Bool
 }
 
 func (s *spy) GetExecutor() riverdriver.Executor { return spyExecutor{s.Driver.GetExecutor(), s} }
@@ -36,6 +36,22 @@ type spyExecutor struct {
 func (e spyExecutor) JobGetCancelRequested(ctx context.Context, p *riverdriver.JobGetCancelRequestedParams) ([]int64, error) {
 	e.spy.polledCancellations.Store(true)
 	return e.Executor.JobGetCancelRequested(ctx, p)
+}
+
+func (e spyExecutor) Begin(ctx context.Context) (riverdriver.ExecutorTx, error) {
+	tx, err := e.Executor.Begin(ctx)
+	return spyTx{tx, e.spy}, err
+}
+
+type spyTx struct {
+	riverdriver.ExecutorTx
+
+	spy *spy
+}
+
+func (e spyTx) JobSchedule(ctx context.Context, p *riverdriver.JobScheduleParams) ([]*riverdriver.JobScheduleResult, error) {
+	e.spy.scheduled.Store(true)
+	return e.ExecutorTx.JobSchedule(ctx, p)
 }
 
 type blockingJob struct{}
@@ -70,4 +86,5 @@ func TestRiverCallsEveryOverride(t *testing.T) {
 
 	require.Eventually(t, s.fetched.Load, time.Minute, 20*time.Millisecond, "JobGetAvailable")
 	require.Eventually(t, s.polledCancellations.Load, time.Minute, 20*time.Millisecond, "JobGetCancelRequested")
+	require.Eventually(t, s.scheduled.Load, time.Minute, 20*time.Millisecond, "JobSchedule")
 }

@@ -259,7 +259,6 @@ func (s *Session) release(ctx context.Context, tx pgx.Tx, account string, bulkRo
 	}
 	tickets = slices.DeleteFunc(tickets, func(t ticketRow) bool { return t.obsolete })
 	parked := columns.Values(tickets, func(t *ticketRow) policy.Work { return t.Work })
-	now := a.clock(s.d.cfg.Now())
 	for _, r := range s.modify(account).Release(parked, roundSize, bulkLimit, a.now) {
 		t := tickets[r.Index].Ticket
 		if t.Bulk() {
@@ -267,7 +266,7 @@ func (s *Session) release(ctx context.Context, tx pgx.Tx, account string, bulkRo
 		}
 		left[t.Need]--
 		s.writes.unparked[t.Key] = true
-		s.writes.jobs = append(s.writes.jobs, t.job(account, a.config.Queue, !r.Unmetered, now))
+		s.writes.jobs = append(s.writes.jobs, t.job(account, a.config.Queue, !r.Unmetered))
 		if !r.Unmetered {
 			s.store(a, t, r.Grant, uuid.Nil())
 		}

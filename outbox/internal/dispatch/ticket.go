@@ -68,14 +68,14 @@ func OrderedAt(intentID uuid.UUID, createdAt time.Time) time.Time {
 var Parked = river.JobSnooze(time.Second) //nolint:errname // It is a result, not a failure.
 
 // job returns the River job of a ticket that is released or woken. An empty queue means the default.
-func (t *Ticket) job(account, queue string, permit bool, now time.Time) river.InsertManyParams {
+func (t *Ticket) job(account, queue string, permit bool) river.InsertManyParams {
 	args := jobs.Resume(t.Kind, t.ID, account, jobs.Resumed{Retries: t.Retries, Permit: permit})
 	opts := &river.InsertOpts{}
 	if _, purchase := args.(jobs.BuyLabel); purchase {
 		opts.Queue, opts.Priority = queue, max(1, int(t.Class))
 		if queue == jobs.SharedQueue {
 			// Behind a backlog of new orders, the job would keep its permit unused until all of those were parked.
-			opts.ScheduledAt, opts.Priority = jobqueue.Front(now), min(opts.Priority, int(policy.Normal))
+			opts.ScheduledAt, opts.Priority = jobqueue.LastFront, min(opts.Priority, int(policy.Normal))
 		}
 	}
 	return river.InsertManyParams{Args: args, InsertOpts: opts}
@@ -83,7 +83,7 @@ func (t *Ticket) job(account, queue string, permit bool, now time.Time) river.In
 
 // QueueWake has the next round wake an intent's parked work, because the intent has changed.
 func QueueWake(batch *pgx.Batch, intentID uuid.UUID) {
-	batch.Queue(`UPDATE dispatch_tickets SET wake_at = now() WHERE work_id = $1`, intentID)
+	batch.Queue(`UPDATE dispatch_tickets SET wake_at = clock_timestamp() WHERE work_id = $1`, intentID)
 }
 
 // WakeAccounts has the next rounds wake all work that is parked for the accounts.
@@ -91,7 +91,7 @@ func WakeAccounts(ctx context.Context, tx pgx.Tx, accounts []string) error {
 	if len(accounts) == 0 {
 		return nil
 	}
-	_, err := tx.Exec(ctx, `UPDATE dispatch_tickets SET wake_at = now() WHERE carrier = ANY ($1)`, accounts)
+	_, err := tx.Exec(ctx, `UPDATE dispatch_tickets SET wake_at = clock_timestamp() WHERE carrier = ANY ($1)`, accounts)
 	return err
 }
 
@@ -175,7 +175,7 @@ func (s *Session) wake(ctx context.Context, tx pgx.Tx, limit int, selection stri
 		RETURNING `+selected.SQL(), append([]any{limit, jobs.Kinds}, args...)...)
 	tickets, err := pgx.CollectRows(rows, columns.RowTo(selected, &ticket))
 	for _, t := range tickets {
-		s.writes.jobs = append(s.writes.jobs, t.job(t.account, "", false, time.Time{}))
+		s.writes.jobs = append(s.writes.jobs, t.job(t.account, "", false))
 	}
 	return len(tickets), err
 }
