@@ -1,15 +1,22 @@
 package outbox
 
 import (
+	"errors"
+	"strings"
 	"testing"
 	"time"
 	"uuid"
 
+	"github.com/jackc/pgx/v5"
 	"github.com/stretchr/testify/require"
 
+	"waybill/internal/jobqueue"
 	"waybill/internal/position"
 	"waybill/outbox/accept"
 	"waybill/outbox/accountstate"
+	"waybill/outbox/internal/dispatch"
+	"waybill/outbox/internal/txn"
+	"waybill/outbox/jobs"
 	"waybill/outbox/query"
 	"waybill/test/testdb"
 )
@@ -41,6 +48,100 @@ func (b *testBundle) orderedAgo(age time.Duration, s accept.Submission) uuid.UUI
 	id := b.accept(s).IntentID
 	b.exec(`UPDATE label_intents SET created_at = now() - $2::interval WHERE intent_id = $1`, id, age)
 	return id
+}
+
+func TestOrderWhoseTransactionWaitedIsFoundAtOnce(t *testing.T) {
+	t.Parallel()
+	b := setup(t, keyed)
+	testdb.HoldSnapshot(t, b.db)
+	b.exec(`
+		INSERT INTO river_job (state, args, kind, max_attempts, queue, scheduled_at)
+		SELECT 'available', '{}', 'past', 1, $1, now() - interval '1 hour' FROM generate_series(1, $2)`, jobs.SharedQueue, position.Cheap)
+	b.exec(`DELETE FROM river_job`)
+	now := time.Now() // With a frozen clock, the tracker never scans from the start again.
+	tracker := position.New(b.db, jobqueue.Queue([]string{jobs.SharedQueue}), func() time.Time { return now })
+
+	blocker := b.begin()
+	testdb.Exec(t, blocker, `LOCK label_intents IN SHARE MODE`)
+	s := submission()
+	s.Priority = query.PriorityHigh
+	accepted := make(chan error, 1)
+	go func() {
+		_, err := b.box.Orders.Accept(t.Context(), s)
+		accepted <- err
+	}()
+	b.awaitLock()
+	waitingSince := b.clock()
+	require.Eventually(t, func() bool {
+		return tracker.Next(t.Context())[jobqueue.Lane{Queue: jobs.SharedQueue, Priority: 1}].After(waitingSince)
+	}, time.Minute, time.Millisecond, "the position passes the start of the order's transaction")
+	require.NoError(t, blocker.Commit(t.Context()))
+	require.NoError(t, <-accepted)
+
+	require.NoError(t, tracker.Advance(t.Context()))
+	found, err := jobs.CountUrgent(jobqueue.WithTracker(t.Context(), tracker), txn.Runner{DB: b.db}, jobs.SharedQueue, 10)
+	require.NoError(t, err)
+	require.Equal(t, 1, found)
+}
+
+// jobKey is the key of a job in its [jobqueue.Lane].
+const jobKey = `CASE WHEN row.state = 'available' THEN
+	row.scheduled_at + CASE WHEN row.scheduled_at <= 'epoch' THEN 200 * 365 * interval '24 hours' ELSE '0' END
+END`
+
+func TestNoJobIsDatedBeforeItsStatement(t *testing.T) {
+	t.Parallel()
+	t.Run("Released", func(t *testing.T) {
+		t.Parallel()
+		b := setup(t, keyed)
+		b.pause("sim")
+		id := b.parked()
+		testdb.RefuseEarlyKeys(t, b.db, "river_job", jobKey)
+		b.resume("sim")
+		require.Equal(t, []uuid.UUID{id}, b.released())
+		require.Equal(t, 1, b.count(`SELECT count(*) FROM river_job WHERE scheduled_at <= 'epoch' AND `+
+			strings.ReplaceAll(jobKey, "row.", "")+` <= now()`), "it is at the front")
+	})
+	for name, change := range map[string]string{
+		"Abandoned": `state = 'running', attempted_at = now() - interval '1 day'`,
+		"Misdated":  `state = 'scheduled', attempted_at = now() - interval '1 day', scheduled_at = now() + interval '1 day'`,
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			b := setup(t, keyed)
+			b.accepted()
+			b.exec(`UPDATE river_job SET ` + change)
+			testdb.RefuseEarlyKeys(t, b.db, "river_job", jobKey)
+			require.Equal(t, 1, b.must(b.box.Maintenance.ReviveJobs(t.Context())))
+		})
+	}
+}
+
+func TestNoWakeTimeIsBeforeItsStatement(t *testing.T) {
+	t.Parallel()
+	b := setup(t, keyed)
+	testdb.RefuseEarlyKeys(t, b.db, "dispatch_tickets", "row.wake_at")
+	b.pause("sim")
+	id := b.parked()
+	require.NoError(t, pgx.BeginFunc(t.Context(), b.db, func(tx pgx.Tx) error {
+		batch := &pgx.Batch{}
+		dispatch.QueueWake(batch, id)
+		return errors.Join(tx.SendBatch(t.Context(), batch).Close(), dispatch.WakeAccounts(t.Context(), tx, []string{"sim"}))
+	}))
+	require.Equal(t, []uuid.UUID{id}, b.released())
+}
+
+func TestNoCheckIsDatedBeforeItsStatement(t *testing.T) {
+	t.Parallel()
+	b := setupTracking(t, 1, nil)
+	l := b.buyWith()
+	b.exec(`UPDATE labels SET bought_at = bought_at - interval '1 day'`)
+	testdb.RefuseEarlyKeys(t, b.db, "label_tracking", "row.next_at")
+	require.Len(t, b.run(), 1, "its first check is overdue")
+
+	b.exec(`UPDATE label_tracking SET next_at = NULL`)
+	b.markVoided(l)
+	require.Len(t, b.run(), 1, "a void resumes its checks")
 }
 
 func TestOrderOfServiceUnderASnapshot(t *testing.T) {

@@ -11,10 +11,13 @@
 //     to that count, so that scans take about 0.5% of the time, but at most [MaxRest].
 //   - Between two scans, frequent steps move each position up to the lane's oldest row.
 //
-// A position never passes the time at which an open transaction began to write the queue. A row whose key is the time of its
-// insert is therefore never skipped, however late it commits. If the database's clock is set back, the next step moves the
-// positions back too. A query that cannot wait for that step uses [Dated.Corrected].
-// A row that appears with an older key, such as a retry, is found by the next scan, or sooner after [Tracker.Rewind].
+// A position never passes the time at which an open transaction locked the queue's table for writing. A row whose key comes
+// from clock_timestamp() or [Key] is therefore never skipped, however long its transaction waits before or after the write.
+// now() is not such a key, because it is the start of the transaction. A row that appears with an older key is found by
+// the next scan, or sooner after [Tracker.Rewind].
+//
+// If the database's clock is set back, the next step moves the positions back too. A query that cannot wait for that step
+// uses [Dated.Corrected].
 //
 // Positions are kept in the process and only save time. After any error, queries read from the start again.
 package position
@@ -37,6 +40,12 @@ const (
 
 // Rest returns the pause between two scans that read the given number of rows.
 func Rest(rows int) time.Duration { return min(time.Duration(rows)*restPerRow, MaxRest) }
+
+// Key returns SQL for the key of a row that is due at a computed time. If that time has passed, the key is the time of the
+// write, because a position may already be beyond the computed time. NULL stays NULL.
+func Key(due string) string {
+	return `CASE WHEN ` + due + ` IS NOT NULL THEN greatest(` + due + `, clock_timestamp()) END`
+}
 
 // Positions holds the key from which to read each lane. A lane without an entry has the zero time, which is its start.
 // The map is nil while reading from the start is cheap. It must not be modified.

@@ -164,6 +164,17 @@ func TestPositionWaitsForAnOpenWriter(t *testing.T) {
 	require.True(t, r.step()["b"].After(key), "a transaction that does not write the queue holds nothing back")
 }
 
+func TestPositionsAllowForSlack(t *testing.T) {
+	t.Parallel()
+	r := newRig(t, Cheap)
+	r.tracker.queue.Slack = 5 * time.Minute
+	r.scan()
+	r.step()
+	r.add("a", time.Minute)
+	require.Zero(t, r.hidden(r.tracker.Positions()))
+	require.Zero(t, r.hidden(r.step()))
+}
+
 func TestPositionsFollowTheClockBack(t *testing.T) {
 	t.Parallel()
 	r := newRig(t, Cheap)

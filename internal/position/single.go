@@ -28,7 +28,7 @@ type Single struct{ tracker *Tracker[struct{}] }
 // NewSingle returns the position in an index.
 func NewSingle(db *pgxpool.Pool, index Index, now func() time.Time) Single {
 	return Single{New(db, Queue[struct{}]{
-		Name: index.Name, Tables: []string{index.Table}, Slack: time.Second, Indexes: []string{index.Name},
+		Name: index.Name, Tables: []string{index.Table}, Indexes: []string{index.Name},
 		Heads: func(batch *pgx.Batch, from Positions[struct{}], found func(struct{}, *time.Time)) {
 			batch.Queue(`SELECT (`+index.Head+`)`, from[struct{}{}]).QueryRow(func(row pgx.Row) error {
 				var key *time.Time

@@ -39,7 +39,8 @@ type Queue[L comparable] struct {
 	// Tables lists the tables of which every writer of the queue changes at least one before it takes a key.
 	Tables []string
 
-	// Slack is how long before that change a writer normally takes the key, as it does with now(). It is 0 for clock_timestamp().
+	// Slack keeps the positions further back, for a queue whose keys are the times of earlier events. It does not make now()
+	// a safe key, because a transaction can wait for longer.
 	Slack time.Duration
 
 	// Indexes lists the indexes that Heads reads.

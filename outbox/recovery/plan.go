@@ -125,7 +125,7 @@ func (p Planner) prepare(ctx context.Context, tx pgx.Tx) (int, error) {
 			) AND EXISTS (SELECT FROM recoveries WHERE NOT prepared AND ended_at IS NULL)
 			LIMIT $2 FOR UPDATE SKIP LOCKED
 		)
-		UPDATE dispatch_tickets AS t SET wake_at = now() FROM parked
+		UPDATE dispatch_tickets AS t SET wake_at = clock_timestamp() FROM parked
 		WHERE t.work_id = parked.work_id AND t.kind = parked.kind`, jobs.BuyLabel{}.Kind(), wakeBatch, int(policy.Resolve))
 	if err != nil || tag.RowsAffected() == wakeBatch {
 		return int(tag.RowsAffected()), err
@@ -213,7 +213,7 @@ func (p Planner) plan(ctx context.Context, tx pgx.Tx) (int, error) {
 	}
 	// An earlier version that is parked can end now.
 	if _, err := tx.Exec(ctx, `
-		UPDATE dispatch_tickets AS t SET wake_at = now()
+		UPDATE dispatch_tickets AS t SET wake_at = clock_timestamp()
 		FROM label_intents AS i JOIN label_intents AS o ON `+query.SameParcel("o", "i")+` AND o.label_version < i.label_version
 		WHERE i.intent_id = ANY ($1) AND t.work_id = o.intent_id`, ids); err != nil {
 		return 0, err

@@ -13,6 +13,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"waybill/internal/columns"
+	"waybill/internal/position"
 	"waybill/outbox/internal/labelid"
 	"waybill/outbox/jobs"
 	"waybill/outbox/query"
@@ -188,7 +189,8 @@ func (a Account) insert(ctx context.Context, tx pgx.Tx, labels []newLabel, now t
 		columns.Of("rank", "smallint", func(l *newLabel) int { return l.rank() }))
 	account := table.Param(a.id())
 	_, err := tx.Exec(ctx, `
-		INSERT INTO label_tracking AS lt (carrier, `+table.Names()+`) SELECT `+account+`, * FROM `+table.As("t")+`
+		INSERT INTO label_tracking AS lt (carrier, label_id, caller_id, ship_date, ships_at, refund_by, rank, next_at)
+		SELECT `+account+`, label_id, caller_id, ship_date, ships_at, refund_by, rank, `+position.Key("next_at")+` FROM `+table.As("t")+`
 		ON CONFLICT (label_id) DO UPDATE SET refund_by = excluded.refund_by, rank = excluded.rank, next_at = excluded.next_at
 		WHERE lt.refund_by IS NULL AND lt.state <> 'scanned'`, table.Args()...)
 	return err
@@ -198,7 +200,7 @@ func (a Account) insert(ctx context.Context, tx pgx.Tx, labels []newLabel, now t
 // if it does not. They are out of step after the setting has changed, or if an earlier release recorded the scan.
 func (a Account) follow(ctx context.Context, tx pgx.Tx, labelIDs []uuid.UUID) error {
 	_, err := tx.Exec(ctx, `
-		UPDATE label_tracking SET rank = $3, next_at = CASE WHEN $4 THEN now() END, status = CASE WHEN $4 THEN status END, stalled = stalled AND $4
+		UPDATE label_tracking SET rank = $3, next_at = CASE WHEN $4 THEN clock_timestamp() END, status = CASE WHEN $4 THEN status END, stalled = stalled AND $4
 		WHERE label_id = ANY ($1) AND carrier || '' = $2 AND state = 'scanned' AND (next_at IS NULL) = $4 AND (NOT $4 OR (
 			coalesce(status, '') NOT IN ('delivered', 'returned')
 				AND least(ships_at + make_interval(secs => $5), bought_at + make_interval(secs => $6)) > now()
@@ -210,7 +212,7 @@ func (a Account) follow(ctx context.Context, tx pgx.Tx, labelIDs []uuid.UUID) er
 // A label that this misses gets its rank with its next check.
 func (a Account) queuePromoteVoided(batch *pgx.Batch) {
 	batch.Queue(`
-		UPDATE label_tracking SET rank = $2, unused = false, next_at = coalesce(next_at, now())
+		UPDATE label_tracking SET rank = $2, unused = false, next_at = greatest(next_at, clock_timestamp())
 		WHERE label_id = ANY (ARRAY(
 			SELECT l.label_id FROM labels AS l
 			CROSS JOIN LATERAL (SELECT * FROM label_tracking AS lt WHERE lt.label_id = l.label_id LIMIT 1) AS lt

@@ -113,7 +113,7 @@ func (t *Tracker) due(ctx context.Context, tx pgx.Tx, a Account, limit int, busy
 		), due AS (
 			(
 				SELECT label_id, 0 AS rank, refund_by AS place FROM label_tracking
-				WHERE carrier = $1 AND rank = 2 AND next_at <= now() AND refund_by BETWEEN now() AND now() + $5::interval
+				WHERE carrier = $1 AND rank = 2 AND next_at <= statement_timestamp() AND refund_by BETWEEN now() AND now() + $5::interval
 					AND label_id NOT IN (SELECT unnest($7::uuid[]))
 				ORDER BY refund_by, label_id
 				LIMIT $2
@@ -121,7 +121,7 @@ func (t *Tracker) due(ctx context.Context, tx pgx.Tx, a Account, limit int, busy
 			UNION ALL
 			SELECT lt.* FROM generate_series(1, CASE WHEN $6 > 0 THEN 4 ELSE 3 END) AS r (rank), LATERAL (
 				SELECT label_id, rank, next_at FROM label_tracking
-				WHERE carrier = $1 AND rank = r.rank AND next_at BETWEEN ($8::timestamptz[])[r.rank] AND now()
+				WHERE carrier = $1 AND rank = r.rank AND next_at BETWEEN ($8::timestamptz[])[r.rank] AND statement_timestamp()
 					AND NOT (rank = 2 AND refund_by BETWEEN now() AND now() + $5::interval)
 					AND label_id NOT IN (SELECT unnest($7::uuid[]))
 				ORDER BY next_at

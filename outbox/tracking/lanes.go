@@ -26,7 +26,7 @@ func rankStarts(from position.Positions[checkLane], account string) []time.Time 
 // checkQueue describes the checks that are due at the accounts.
 func checkQueue(accounts []string) position.Queue[checkLane] {
 	return position.Queue[checkLane]{
-		Name: "tracking", Tables: []string{"label_tracking"}, Slack: time.Second, Indexes: []string{"label_tracking_due"},
+		Name: "tracking", Tables: []string{"label_tracking"}, Indexes: []string{"label_tracking_due"},
 		Heads: func(batch *pgx.Batch, from position.Positions[checkLane], found func(checkLane, *time.Time)) {
 			for _, account := range accounts {
 				batch.Queue(`

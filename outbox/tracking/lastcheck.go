@@ -69,7 +69,7 @@ func (g guard) trackUntilScan(ctx context.Context, a Account, parcels []carrier.
 func (g guard) storeScan(ctx context.Context, tx pgx.Tx, a Account, labelID uuid.UUID, fresh []carrier.History) error {
 	if _, err := tx.Exec(ctx, `
 		INSERT INTO label_tracking (label_id, carrier, caller_id, ship_date, ships_at, rank, next_at)
-		SELECT l.label_id, l.carrier, l.caller_id, d.ship_date::date, `+shipsAt+`, $2, now()
+		SELECT l.label_id, l.carrier, l.caller_id, d.ship_date::date, `+shipsAt+`, $2, clock_timestamp()
 		FROM `+labelWithIntent+`, LATERAL (SELECT `+shippable.ShipDate+` AS ship_date) AS d
 		ON CONFLICT DO NOTHING`, labelID, rankOther); err != nil {
 		return err

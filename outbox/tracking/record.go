@@ -16,6 +16,7 @@ import (
 	"waybill/carrier"
 	"waybill/internal/bykey"
 	"waybill/internal/columns"
+	"waybill/internal/position"
 	"waybill/outbox/events"
 )
 
@@ -221,7 +222,8 @@ func storeResults(ctx context.Context, tx pgx.Tx, outcomes []outcome) error {
 	}
 	_, err := tx.Exec(ctx, `
 		UPDATE label_tracking AS lt
-		SET histories = t.histories, status = nullif(t.status, ''), stalled = t.stalled, unused = t.unused, next_at = t.next_at, rank = t.rank,
+		SET histories = t.histories, status = nullif(t.status, ''), stalled = t.stalled, unused = t.unused, rank = t.rank,
+			next_at = CASE WHEN (t.next_at, t.rank) = (lt.next_at, lt.rank) THEN lt.next_at ELSE `+position.Key("t.next_at")+` END,
 			bought_at = t.bought_at, ordered_at = t.ordered_at, intent_id = t.intent_id,
 			state = CASE WHEN t.complete OR t.state = 'scanned' THEN t.state ELSE lt.state END,
 			checked_at = CASE WHEN t.complete OR t.state = 'scanned' THEN now() ELSE lt.checked_at END,
@@ -263,7 +265,7 @@ func (t *Tracker) recordFailure(ctx context.Context, a Account, failed ...respon
 		}
 		_, err = tx.Exec(ctx, `
 			UPDATE label_tracking AS lt
-			SET next_at = CASE WHEN t.goes_on THEN now() + random() * $3::interval END,
+			SET next_at = CASE WHEN t.goes_on THEN clock_timestamp() + random() * $3::interval END,
 				check_began_at = NULL, pieces_checked = 0, pieces_unknown = false
 			FROM unnest($1::uuid[], $2::boolean[]) AS t (label_id, goes_on)
 			WHERE lt.label_id = t.label_id AND lt.next_at IS NOT NULL`,

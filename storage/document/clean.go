@@ -27,15 +27,15 @@ func Delete(ctx context.Context, tx pgx.Tx, labelIDs []uuid.UUID) error {
 	for _, table := range tables {
 		if _, err := tx.Exec(ctx, `
 			WITH deleted AS (DELETE FROM `+table+` WHERE label_id = ANY ($1) RETURNING object_key)
-			INSERT INTO document_deletions (object_key, store_id)
-			SELECT object_key, document_store_id(object_key) FROM deleted WHERE object_key IS NOT NULL
+			INSERT INTO document_deletions (object_key, store_id, retry_at)
+			SELECT object_key, document_store_id(object_key), clock_timestamp() FROM deleted WHERE object_key IS NOT NULL
 			ON CONFLICT DO NOTHING`,
 			labelIDs); err != nil {
 			return fmt.Errorf("deleting documents: %w", err)
 		}
 	}
 	// The objects from before a move go too.
-	if _, err := tx.Exec(ctx, `UPDATE document_deletions SET queued_at = now(), retry_at = now(), kept_for = NULL WHERE kept_for = ANY ($1)`,
+	if _, err := tx.Exec(ctx, `UPDATE document_deletions SET queued_at = now(), retry_at = clock_timestamp(), kept_for = NULL WHERE kept_for = ANY ($1)`,
 		labelIDs); err != nil {
 		return fmt.Errorf("deleting documents: %w", err)
 	}
@@ -110,8 +110,8 @@ func (s *Store) FindOrphans(ctx context.Context) (int, error) {
 	keys, labels := objectstore.ParseKeys(listed)
 	_, err = s.db.Exec(ctx, `
 		WITH advanced AS (UPDATE maintenance_cursors SET orphans_after = greatest(orphans_after, $3))
-		INSERT INTO document_deletions (object_key, store_id)
-		SELECT t.key, $4::integer FROM unnest($1::text[], $2::uuid[]) AS t (key, label_id)
+		INSERT INTO document_deletions (object_key, store_id, retry_at)
+		SELECT t.key, $4::integer, clock_timestamp() FROM unnest($1::text[], $2::uuid[]) AS t (key, label_id)
 		WHERE NOT EXISTS (SELECT FROM label_documents AS d WHERE d.label_id = t.label_id AND d.object_key = t.key)
 			AND NOT EXISTS (SELECT FROM label_forms AS f WHERE f.label_id = t.label_id AND f.object_key = t.key)
 		ON CONFLICT DO NOTHING`, keys, labels, listed[len(listed)-1], storeID)

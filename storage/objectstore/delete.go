@@ -100,7 +100,7 @@ func (s *Stores) locate(ctx context.Context, records []record) error {
 			failures = append(failures, fmt.Errorf("searching %s for objects to delete: %w", r.location, err))
 		}
 		if _, err := s.DB.Exec(ctx, `
-			UPDATE document_deletions SET store_id = $2, retry_at = now(), not_found = false WHERE object_key = ANY ($1)`,
+			UPDATE document_deletions SET store_id = $2, retry_at = clock_timestamp(), not_found = false WHERE object_key = ANY ($1)`,
 			found, r.id); err != nil {
 			return err
 		}

@@ -11,11 +11,13 @@ import (
 	"waybill/storage/document/documenttest"
 	"waybill/storage/lineage"
 	"waybill/storage/objectstore"
+	"waybill/test/testdb"
 )
 
 func TestErasureDeletesTheObjectsOfEveryRelease(t *testing.T) {
 	t.Parallel()
 	d := newDatabase(t)
+	testdb.RefuseEarlyKeys(t, d.pool, "document_deletions", "row.retry_at")
 	old, _ := d.buyAsReleased(first)
 	p := d.owner(first)
 	d.erase(old)

@@ -184,7 +184,8 @@ func (s *Stores) Get(ctx context.Context, key string) ([]byte, error) {
 // Delete queues an object for [Stores.DeleteQueued].
 func (s *Stores) Delete(ctx context.Context, key string) error {
 	_, err := s.DB.Exec(ctx, `
-		INSERT INTO document_deletions (object_key, store_id) VALUES ($1, document_store_id($1)) ON CONFLICT DO NOTHING`, key)
+		INSERT INTO document_deletions (object_key, store_id, retry_at) VALUES ($1, document_store_id($1), clock_timestamp())
+		ON CONFLICT DO NOTHING`, key)
 	return err
 }
 

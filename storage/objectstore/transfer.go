@@ -36,7 +36,7 @@ func (s *Stores) Transfer(ctx context.Context, keep time.Duration, progress func
 	}
 	if keep == 0 {
 		if _, err := s.DB.Exec(ctx, `
-			UPDATE document_deletions SET queued_at = now(), retry_at = now() WHERE kept_for IS NOT NULL AND queued_at > now()`); err != nil {
+			UPDATE document_deletions SET queued_at = now(), retry_at = clock_timestamp() WHERE kept_for IS NOT NULL AND queued_at > now()`); err != nil {
 			return 0, fmt.Errorf("rescheduling the deletion of old objects: %w", err)
 		}
 	}
@@ -107,9 +107,9 @@ func (s *Stores) transfer(ctx context.Context, table string, o object, keep time
 			RETURNING $3::text AS object_key
 		), queued AS (
 			INSERT INTO document_deletions (object_key, store_id, queued_at, retry_at, kept_for)
-			SELECT object_key, document_store_id(object_key), now() + $6, now() + $6, $1 FROM moved
+			SELECT object_key, document_store_id(object_key), now() + $6, clock_timestamp() + $6, $1 FROM moved
 			UNION ALL
-			SELECT $4, document_store_id($4), now(), now(), NULL WHERE $4 IS NOT NULL AND NOT EXISTS (SELECT FROM moved)
+			SELECT $4, document_store_id($4), now(), clock_timestamp(), NULL WHERE $4 IS NOT NULL AND NOT EXISTS (SELECT FROM moved)
 			ON CONFLICT DO NOTHING
 		)
 		SELECT EXISTS (SELECT FROM moved)`, o.LabelID, o.No, o.Key, key, content, keep).Scan(&moved)

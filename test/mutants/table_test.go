@@ -557,6 +557,48 @@ var table = []mutant{
 		"./outbox", "TestOrderOfServiceUnderASnapshot",
 		"newer orders would go first",
 	},
+	{
+		"jobs: the edit of the fetch's join matches nothing", "app/worker/riverpatch/plans.go",
+		one(`joinByKey("locked_jobs.id")`, `joinByKey("locked.id")`),
+		"./app/worker/riverpatch", "TestNoFetchReadsTheBacklog/Empty",
+		"after an upgrade of River, each fetch could read the whole backlog",
+	},
+	{
+		"jobs: the edit of the unchanged jobs' join matches nothing", "app/worker/riverpatch/plans.go",
+		one(`joinByKey("not_updated.id")`, `joinByKey("unchanged.id")`),
+		"./app/worker/riverpatch", "TestNoFetchReadsTheBacklog/Empty",
+		"after an upgrade of River, each result could read the whole backlog",
+	},
+	{
+		"jobs: an edit that matches nothing is ignored", "internal/jobqueue/edit.go",
+		one(`n != 1`, `n > 1`),
+		"./internal/jobqueue", "TestAnEditMustMatchExactlyOnce",
+		"an upgrade of River would silently undo the edit",
+	},
+	{
+		"jobs: the scheduler keeps River's plan", "app/worker/riverpatch/plans.go",
+		one(`joinByKey("job_updates.id"),`, ``),
+		"./app/worker/riverpatch", "TestSchedulingIsLinear/AnalysedEmpty",
+		"no retry would run for minutes after an outage",
+	},
+	{
+		"jobs: no poll follows a postponed job", "app/worker/riverpatch/driver.go",
+		one(`defer e.watcher.stir()`, ``),
+		"./app/worker/riverpatch", "TestAPollFollowsAPostponedJob",
+		"a job that snoozes briefly would wait for the idle poll",
+	},
+	{
+		"position: the slack is ignored", "internal/position/tracker.go",
+		[]edit{{`settled = settled.Add(-t.queue.Slack)`, ``}, {`earliest.Add(-t.queue.Slack)`, `earliest`}},
+		"./internal/position", "TestPositionsAllowForSlack",
+		"during a backup, workers would not see the orders that another worker has just parked",
+	},
+	{
+		"jobs: a new job is dated with the start of its transaction", "outbox/jobs/insert.go",
+		one(`datingTx{tx}`, `tx`),
+		"./outbox", "TestOrderWhoseTransactionWaitedIsFoundAtOnce",
+		"during a backup, an order whose transaction waited would be hidden until the next scan",
+	},
 
 	// Spend reservations.
 	{

@@ -2,6 +2,7 @@ package testdb
 
 import (
 	"context"
+	"strings"
 	"sync"
 	"testing"
 
@@ -62,4 +63,19 @@ func HoldSnapshot(t testing.TB, pool *pgxpool.Pool) (release func()) {
 func BreakNotifications(t testing.TB, db DB) {
 	t.Helper()
 	Exec(t, db, `ALTER FUNCTION pg_catalog.pg_notify RENAME TO pg_notify_is_broken`)
+}
+
+// RefuseEarlyKeys makes a statement fail if it gives a row of table a key from before the statement began, as now() does.
+// A position can already have passed such a key. key is an expression in which "row." stands for the row.
+func RefuseEarlyKeys(t testing.TB, db DB, table, key string) {
+	t.Helper()
+	newKey, oldKey := strings.ReplaceAll(key, "row.", "new."), strings.ReplaceAll(key, "row.", "old.")
+	Exec(t, db, `
+		CREATE FUNCTION refuse_early_`+table+`() RETURNS trigger LANGUAGE plpgsql AS $$BEGIN
+			IF (`+newKey+`) < statement_timestamp() AND (`+newKey+`) IS DISTINCT FROM (`+oldKey+`) THEN
+				RAISE 'a row of `+table+` was dated before its statement began: %', current_query();
+			END IF;
+			RETURN NULL;
+		END$$;
+		CREATE TRIGGER refuse_early_keys AFTER INSERT OR UPDATE ON `+table+` FOR EACH ROW EXECUTE FUNCTION refuse_early_`+table+`()`)
 }

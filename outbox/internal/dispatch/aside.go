@@ -39,7 +39,8 @@ func (s *Session) reclassify(ctx context.Context, tx pgx.Tx, a *state, next []ti
 	_, err = tx.Exec(ctx, `
 		UPDATE dispatch_tickets
 		SET need = need # $3, wake_at = CASE
-			WHEN route IS NULL THEN least(wake_at, now() + ($4::interval[])[array_position($1, work_id)]) ELSE now() END
+			WHEN route IS NULL THEN least(wake_at, clock_timestamp() + ($4::interval[])[array_position($1, work_id)])
+			ELSE clock_timestamp() END
 		WHERE work_id = ANY ($1::uuid[]) AND carrier || '' = $2 AND need <> 0`,
 		columns.Values(tickets, func(t *ticketRow) uuid.UUID { return t.ID }), a.config.Name, int16(policy.SetAside),
 		columns.Values(tickets, func(t *ticketRow) time.Duration { return a.timeAside(t.Work) }))

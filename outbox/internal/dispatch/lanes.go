@@ -38,7 +38,8 @@ type head struct {
 	since time.Time
 }
 
-// ticketQueue describes the parked work of the accounts that this process uses.
+// ticketQueue describes the parked work of the accounts that this process uses. A ticket's since is the time of its
+// order. The slack lets other processes see a new order that is parked, and [Dispatcher.rewind] covers older orders.
 func (d *Dispatcher) ticketQueue() position.Queue[lane] {
 	return position.Queue[lane]{
 		Name: "parked work", Tables: []string{"dispatch_tickets"}, Slack: time.Second,

@@ -156,7 +156,7 @@ func (w *writes) queueTickets(batch *pgx.Batch) {
 	const names = `carrier, need, class, caller_id, since, idem_key, price_class, quote_cents, retries, wake_at, route, traits`
 	batch.Queue(`
 		INSERT INTO dispatch_tickets (work_id, kind, `+names+`)
-		SELECT work_id, kind, carrier, need, class, caller_id, since, idem_key, price_class, quote_cents, retries, wake_at,
+		SELECT work_id, kind, carrier, need, class, caller_id, since, idem_key, price_class, quote_cents, retries, `+position.Key("wake_at")+`,
 			CASE WHEN json_typeof(route) = 'array' THEN ARRAY(SELECT json_array_elements_text(route)) END,
 			ARRAY(SELECT json_array_elements_text(traits))
 		FROM `+table.As("t")+`
