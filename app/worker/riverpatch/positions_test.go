@@ -7,7 +7,6 @@ import (
 
 	"github.com/riverqueue/river/riverdriver"
 	"github.com/riverqueue/river/rivertype"
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
 
 	"waybill/internal/jobqueue"
@@ -106,11 +105,11 @@ func TestPostponedJobsDoNotReturnBehindThePosition(t *testing.T) {
 
 	id := testdb.Value[int64](t, db, addRunningJob)
 	finish(t, e, id, rivertype.JobStateAvailable, new(time.Now().Add(-time.Minute)))
-	assert.Equal(t, 1, fetch(), "a snooze that was stored late")
+	require.Equal(t, 1, fetch(), "a snooze that was stored late")
 
 	testdb.Exec(t, db, addUniqueJobs, "retryable", 1)
 	require.Equal(t, 1, schedule(t, e))
-	assert.Equal(t, 1, fetch(), "a retry that was scheduled late")
+	require.Equal(t, 1, fetch(), "a retry that was scheduled late")
 
 	later := time.Now().Add(time.Hour).Truncate(time.Second)
 	require.WithinDuration(t, later, finish(t, e, testdb.Value[int64](t, db, addRunningJob), rivertype.JobStateScheduled, &later).ScheduledAt, 0)
