@@ -44,7 +44,7 @@ func (s *Sender) giveUpBacklogs(ctx context.Context) error {
 	for ctx.Err() == nil {
 		tag, err := s.db.Exec(ctx, `
 			UPDATE webhook_deliveries
-			SET state = 'given_up', ended_at = now()
+			SET state = 'given_up', ended_at = clock_timestamp()
 			WHERE ctid = ANY (ARRAY(
 				SELECT d.ctid
 				FROM webhook_endpoints AS e

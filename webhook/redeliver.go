@@ -54,7 +54,7 @@ func (s *Endpoints) redeliver(
 			), changed AS (
 				UPDATE webhook_deliveries
 				-- Distinct times keep the events in their order.
-				SET state = 'due', ended_at = NULL, due_since = statement_timestamp() + (n - 1) * interval '1 microsecond', next_at = now(),
+				SET state = 'due', ended_at = NULL, due_since = (SELECT clock_timestamp()) + (n - 1) * interval '1 microsecond', next_at = now(),
 					failures = 0, endpoint_failures = NULL
 				FROM matched
 				WHERE endpoint_id = $1 AND event_id = matched.id AND `+condition+` AND (state <> 'due' OR failures > 0
