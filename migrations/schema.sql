@@ -1605,6 +1605,7 @@ CREATE TABLE public.webhook_endpoints (
     failures integer DEFAULT 0 NOT NULL,
     rests_until timestamp with time zone,
     encrypted boolean GENERATED ALWAYS AS ((length(secret) > 64)) STORED,
+    gone boolean DEFAULT false NOT NULL,
     CONSTRAINT webhook_endpoints_old_secret CHECK (((old_secret IS NULL) = (old_secret_until IS NULL))),
     CONSTRAINT webhook_endpoints_secret_check CHECK (((length(secret) >= 24) AND (length(secret) <= 128))),
     CONSTRAINT webhook_endpoints_url_check CHECK (((length(url) >= 1) AND (length(url) <= 2000)))

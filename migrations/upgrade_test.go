@@ -70,3 +70,22 @@ func TestOnlyANewDatabaseGetsAName(t *testing.T) {
 	interrupted, _ := atSchema(t, 16)
 	require.NotContains(t, []string{"", name}, nameAfterMigrating(interrupted))
 }
+
+func TestUpgradeFindsEndpointsThatA410Disabled(t *testing.T) {
+	t.Parallel()
+	url, pool := atSchema(t, 103)
+	worker := testdb.Role(t, pool, `SELECT (url), UPDATE (disabled_at) ON webhook_endpoints`)
+	testdb.Exec(t, pool, `
+		INSERT INTO callers VALUES ('shop');
+		WITH cases (id, url, disabled_at, status) AS MATERIALIZED (VALUES
+			(gen_random_uuid(), 'gone', now(), 410), (gen_random_uuid(), 'manual', now(), 500), (gen_random_uuid(), 'enabled again', NULL, 410)
+		), endpoints AS (
+			INSERT INTO webhook_endpoints (endpoint_id, caller_id, url, types, secret, disabled_at)
+			SELECT id, 'shop', url, '{}', sha256(''), disabled_at FROM cases
+		)
+		INSERT INTO webhook_deliveries (endpoint_id, event_id, type, tries)
+		SELECT id, gen_random_uuid(), 'test', jsonb_build_array(jsonb_build_object('status', status)) FROM cases`)
+	require.NoError(t, migrations.Migrate(t.Context(), url))
+	require.Equal(t, []string{"gone"},
+		testdb.Column[string](t, testdb.Pool(t, testdb.As(url, worker)), `UPDATE webhook_endpoints SET gone = gone WHERE gone RETURNING url`))
+}

@@ -59,8 +59,9 @@ type Endpoint struct {
 	Types      []events.Type // empty for all types except scans and tracking
 	CreatedAt  time.Time
 	DisabledAt *time.Time
+	Condition  Condition
 	Failures   int // consecutive failures
-	Due        int // events waiting for delivery
+	Due        int // events waiting for delivery; only [Endpoints.List] counts them
 }
 
 const maxURL = 2000
@@ -185,16 +186,17 @@ func (s *Endpoints) Rotate(ctx context.Context, id uuid.UUID) (string, error) {
 }
 
 // Disable stops deliveries to an endpoint. Events that were already queued are sent if it is enabled again, but events that
-// occur while it is disabled are never sent.
+// occur while it is disabled are never sent. For an endpoint that is [Gone], Disable confirms that it stays disabled.
 func (s *Endpoints) Disable(ctx context.Context, id uuid.UUID) error {
 	return s.change(ctx, "disabling", audit.DisableEndpoint, id, `
-		UPDATE webhook_endpoints SET disabled_at = now() WHERE endpoint_id = $1 AND disabled_at IS NULL`)
+		UPDATE webhook_endpoints SET disabled_at = coalesce(disabled_at, now()), gone = false
+		WHERE endpoint_id = $1 AND (disabled_at IS NULL OR gone)`)
 }
 
 // Enable resumes deliveries to an endpoint, and resets its failure count and its backoff.
 func (s *Endpoints) Enable(ctx context.Context, id uuid.UUID) error {
 	return s.change(ctx, "enabling", audit.EnableEndpoint, id, `
-		UPDATE webhook_endpoints SET disabled_at = NULL, failures = 0, rests_until = `+awake+`
+		UPDATE webhook_endpoints SET disabled_at = NULL, gone = false, failures = 0, rests_until = `+awake+`
 		WHERE endpoint_id = $1 AND (disabled_at IS NOT NULL OR failures > 0 OR rests_until IS DISTINCT FROM `+awake+`)`)
 }
 
@@ -222,22 +224,4 @@ func (s *Endpoints) change(ctx context.Context, what string, action audit.Action
 		return fmt.Errorf("%s endpoint %s: %w", what, id, err)
 	}
 	return nil
-}
-
-// List returns all endpoints, including disabled ones, ordered by caller and then oldest first.
-func (s *Endpoints) List(ctx context.Context) ([]Endpoint, error) {
-	rows, _ := s.db.Query(ctx, `
-		SELECT
-			e.endpoint_id, e.caller_id, e.url, e.types, e.created_at, e.disabled_at, e.failures,
-			(
-				SELECT count(*) FROM webhook_deliveries AS d
-				WHERE d.endpoint_id = e.endpoint_id AND d.state = 'due'
-			)
-		FROM webhook_endpoints AS e
-		ORDER BY e.caller_id, e.created_at, e.endpoint_id`)
-	found, err := pgx.CollectRows(rows, pgx.RowToStructByPos[Endpoint])
-	if err != nil {
-		return nil, fmt.Errorf("listing endpoints: %w", err)
-	}
-	return found, nil
 }

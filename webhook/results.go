@@ -7,8 +7,6 @@ import (
 	"time"
 	"uuid"
 
-	"go.uber.org/zap"
-
 	"waybill/internal/columns"
 	"waybill/internal/loop"
 )
@@ -118,7 +116,9 @@ func (t try) retryDelay() time.Duration {
 // judge stores a verdict. Only one failed probe counts for each rest, however many workers send probes.
 func (s *Sender) judge(ctx context.Context, id uuid.UUID, v verdict) error {
 	if v.gone {
-		s.cfg.Logger.Warn("the endpoint returned 410 and was disabled", zap.Stringer("endpoint_id", id))
+		if err := s.disableGone(ctx, id); err != nil {
+			return err
+		}
 	}
 	_, err := s.db.Exec(ctx, `
 		UPDATE webhook_endpoints
@@ -127,9 +127,8 @@ func (s *Sender) judge(ctx context.Context, id uuid.UUID, v verdict) error {
 				WHEN $4 AND (rests_until > now()) IS NOT TRUE THEN failures + 1
 				ELSE greatest(failures, $3::boolean::integer)
 			END,
-			rests_until = greatest(rests_until, clock_timestamp() + nullif($5::interval, '0')),
-			disabled_at = CASE WHEN $6 THEN coalesce(disabled_at, now()) ELSE disabled_at END
-		WHERE endpoint_id = $1`, id, v.accepted, v.failure != nil, v.rest > 0, max(v.rest, v.retryAfter), v.gone)
+			rests_until = greatest(rests_until, clock_timestamp() + nullif($5::interval, '0'))
+		WHERE endpoint_id = $1`, id, v.accepted, v.failure != nil, v.rest > 0, max(v.rest, v.retryAfter))
 	if err != nil {
 		return fmt.Errorf("storing the state of endpoint %s: %w", id, err)
 	}

@@ -78,7 +78,7 @@ var (
 		`INSERT, UPDATE, DELETE ON recovery_intents, recovery_checks`,
 		`INSERT, UPDATE (prepared, unreported) ON recoveries`,
 		`INSERT, UPDATE ON unconfirmed_restart`,
-		`SELECT, UPDATE (failures, rests_until, disabled_at) ON webhook_endpoints`,
+		`SELECT, UPDATE (failures, rests_until, disabled_at, gone) ON webhook_endpoints`,
 	})
 	Archive = []string{
 		`INSERT, UPDATE ON archive_state, archive_files`,
@@ -99,7 +99,7 @@ var (
 		`SELECT ON audit_log, callers, worker_heartbeats`,
 		`INSERT ON recovery_declarations`,
 		`SELECT, UPDATE ON webhook_deliveries`,
-		`SELECT (url, created_at, failures, rests_until), UPDATE (failures, rests_until, disabled_at) ON webhook_endpoints`,
+		`SELECT (url, created_at, failures, rests_until, gone), UPDATE (failures, rests_until, disabled_at, gone) ON webhook_endpoints`,
 	})
 	// ConsoleAdmin is separate from Console, because a program that can create keys can give itself any scope.
 	ConsoleAdmin = slices.Concat(Console, []string{

@@ -22,7 +22,7 @@ type WebhookCommands struct {
 	Create    createWebhookCommand    `cmd:"" help:"Create an endpoint: a URL or a Kafka topic. A URL's signing secret is printed on standard output, only once."`
 	List      listWebhooksCommand     `cmd:"" help:"List endpoints, including disabled ones."`
 	Rotate    rotateWebhookCommand    `cmd:"" help:"Create and print a new signing secret. Both secrets sign events for 24 hours."`
-	Disable   disableWebhookCommand   `cmd:"" help:"Unsubscribe an endpoint. It never gets the events that happen while it is disabled."`
+	Disable   disableWebhookCommand   `cmd:"" help:"Unsubscribe an endpoint. It never gets the events that happen while it is disabled. After a 410 response, this clears the overview's warning."`
 	Enable    enableWebhookCommand    `cmd:"" help:"Enable an endpoint that was disabled manually or by a 410 response."`
 	Test      testWebhookCommand      `cmd:"" help:"Send a test event through a worker. Exits with status 1 unless the response is 2xx, or Kafka acknowledges it."`
 	Log       logWebhookCommand       `cmd:"" help:"Show an endpoint's recent events and their delivery status."`
@@ -90,20 +90,29 @@ func (c listWebhooksCommand) Run(p *command.Process) error {
 		}
 		table := command.NewTable(p.Stdout, "ENDPOINT ID", "CALLER", "URL", "EVENTS", "WAITING", "STATE")
 		for _, e := range found {
-			types, state := "all", "enabled"
+			types := "all"
 			if len(e.Types) > 0 {
 				types = fmt.Sprint(e.Types)
 			}
-			switch {
-			case e.DisabledAt != nil:
-				state = "disabled " + e.DisabledAt.UTC().Format(time.RFC3339)
-			case e.Failures > 0:
-				state = fmt.Sprintf("fails (%d in a row)", e.Failures)
-			}
-			table.Row(e.ID, e.CallerID, e.URL, types, e.Due, state)
+			table.Row(e.ID, e.CallerID, e.URL, types, e.Due, endpointState(e))
 		}
 		return table.Flush()
 	})
+}
+
+func endpointState(e webhook.Endpoint) string {
+	switch e.Condition {
+	case webhook.Gone:
+		return "disabled " + e.DisabledAt.UTC().Format(time.RFC3339) + " by a 410 response"
+	case webhook.Disabled:
+		return "disabled " + e.DisabledAt.UTC().Format(time.RFC3339)
+	case webhook.Failing:
+		return fmt.Sprintf("fails (%d in a row)", e.Failures)
+	case webhook.PartlyFailing:
+		return "fails for some events"
+	default:
+		return "enabled"
+	}
 }
 
 // oneWebhook is what a command needs that is about one endpoint.

@@ -39,4 +39,18 @@ func TestWebhooksCommands(t *testing.T) {
 	require.Equal(t, command.OK, code)
 	require.Contains(t, table, "[intent.purchased label.voided]")
 	require.NotContains(t, table, "whsec_")
+
+	pool := testdb.Pool(t, env["DATABASE_URL"])
+	for _, step := range []struct{ sql, state string }{
+		{`INSERT INTO webhook_deliveries (endpoint_id, event_id, type, failures)
+			SELECT endpoint_id, gen_random_uuid(), 'label.voided', 1 FROM webhook_endpoints`, "enabled"},
+		{`UPDATE webhook_deliveries SET failures = 5`, "fails for some events"},
+		{`UPDATE webhook_endpoints SET failures = 2`, "fails (2 in a row)"},
+		{`UPDATE webhook_endpoints SET disabled_at = '2026-03-01T02:00:00Z'`, "disabled 2026-03-01T02:00:00Z"},
+		{`UPDATE webhook_endpoints SET gone = true`, "disabled 2026-03-01T02:00:00Z by a 410 response"},
+	} {
+		testdb.Exec(t, pool, step.sql)
+		_, table, _ = execute(t.Context(), env, "webhooks", "list")
+		require.Contains(t, table, " "+step.state+"\n")
+	}
 }
