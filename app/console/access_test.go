@@ -131,8 +131,8 @@ func visits(v *visitor) []visit {
 		{"GET /runs/{id}/report.html", "/runs/1/report.html", "viewer", 200, nil},
 		{"GET /runs/{id}/{file}", "/runs/1/exceptions.csv", "finance", 404, nil},
 		{"GET /webhooks", "/webhooks", "viewer", 200, nil},
-		{"POST /webhooks/{id}/events/{event}", endpoint + event, "operator", 303, redelivery},
-		{"POST /webhooks/{id}/undelivered", endpoint + "/undelivered", "operator", 303, nil},
+		{"POST /webhooks/{id}/events/{event}", endpoint + event, "operator|admin", 303, redelivery},
+		{"POST /webhooks/{id}/undelivered", endpoint + "/undelivered", "operator|admin", 303, nil},
 		{"GET /webhooks/new", "/webhooks/new", "admin", 200, nil},
 		{"POST /webhooks/new", "/webhooks/new", "admin", 200, []string{"caller", "shop", "url", "https://example.com/"}},
 		{"POST /webhooks/{id}/disable", endpoint + "/disable", "admin", 303, []string{"why", markup}},
@@ -208,7 +208,7 @@ func (visit visit) check(t *testing.T, v *visitor, roles string) string {
 	if roles != "signed out" && visit.path != "/" { // The overview leads support to the orders.
 		refusal = http.StatusForbidden
 	}
-	if !strings.Contains(roles, visit.needs) {
+	if !slices.ContainsFunc(strings.Split(visit.needs, "|"), func(role string) bool { return strings.Contains(roles, role) }) {
 		visit.status = refusal
 	}
 	require.Equal(t, visit.status, got.status, visit.route)

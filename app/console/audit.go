@@ -11,5 +11,13 @@ func (c *Console) listDecisions(r *request) error {
 			page.Items[i].Reason = "Visible to operators"
 		}
 	}
-	return c.render(r, "audit", "Audit log", data{"Page": page})
+	endpoints, err := c.Webhooks.ListWithoutDue(r.Context())
+	if err != nil {
+		return err
+	}
+	names := make(map[string]string, len(endpoints))
+	for _, e := range endpoints {
+		names[e.ID.String()] = endpointName(e)
+	}
+	return c.render(r, "audit", "Audit log", data{"Page": page, "EndpointNames": names})
 }

@@ -36,6 +36,9 @@ func (c *Console) showEndpointForm(r *request) error {
 
 func (c *Console) createEndpoint(r *request) (secret, error) {
 	name, address := r.field("caller"), r.field("url")
+	if name == "" {
+		return secret{}, invalid("Choose a caller.")
+	}
 	if caller.CheckName(name) != nil {
 		return secret{}, webhook.ErrUnknownCaller
 	}
@@ -48,10 +51,7 @@ func (c *Console) createEndpoint(r *request) (secret, error) {
 			return secret{}, invalid("%s.", capitalize(err.Error()))
 		}
 	}
-	created := secret{
-		Title: "Webhook endpoint created", Name: "Signing secret",
-		Use: "Waybill signs each event that it sends to " + host(address) + " with this secret. Give it to the receiver, which must verify the signatures.",
-	}
+	created := secret{Title: "Webhook endpoint created", Name: "Signing secret"}
 	switch err := c.Webhooks.CheckNetwork(r.Context(), address); {
 	case errors.Is(err, webhook.ErrForbiddenNetwork):
 		return secret{}, invalid("The endpoint was not created: %v.", err)
@@ -62,6 +62,8 @@ func (c *Console) createEndpoint(r *request) (secret, error) {
 	}
 	id, value, err := c.Webhooks.Create(r.Context(), name, address, types)
 	created.Value, created.Next = value, root+"/webhooks?endpoint="+id.String()
+	created.Use = "Waybill sends the events of " + name + " to " + endpointName(webhook.Endpoint{ID: id, URL: address}) +
+		", and signs them with this secret. Give it to the receiver, which must verify the signatures."
 	return created, err
 }
 
@@ -90,7 +92,7 @@ func (c *Console) testEndpoint(r *request) (string, error) {
 	case try.Delivered():
 		return "The endpoint accepted the test event.", nil
 	}
-	return "The test event was not delivered. " + tryResult(try), nil
+	return "", fail(http.StatusFailedDependency, "The test event was not delivered. %s", tryResult(try))
 }
 
 // tryResult says what became of one attempt to deliver an event.

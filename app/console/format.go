@@ -24,7 +24,7 @@ import (
 
 func (c *Console) templateFuncs() template.FuncMap {
 	return template.FuncMap{
-		"money": money, "number": number, "count": count, "words": words, "capitalize": capitalize, "host": host, "findingOrder": findingOrder,
+		"money": money, "number": number, "count": count, "words": words, "capitalize": capitalize, "findingOrder": findingOrder,
 		"withheld": withheld, "omission": report.Omission, "invoiceLink": invoiceLink, "invoiceStatus": invoiceStatus, "monthName": monthName,
 		"withParam": withParam, "options": options, "findingTitle": report.Title, "advice": report.Advice,
 		"groupAdvice": report.GroupAdvice, "findingItem": findingItem, "printedLineNo": reconcile.PrintedLineNo, "rejection": rejection,
@@ -41,18 +41,18 @@ func (c *Console) templateFuncs() template.FuncMap {
 		"overdue":   books.IsOverdue,
 		"fieldName": fieldName,
 		"omitted":   omitted,
-		"tryResult": tryResult,
-		"service":   func(account, code string) string { return c.Carriers.ServiceName(account, code) },
-		"copyable":  func(name string, value any) copyable { return copyable{name, fmt.Sprint(value)} },
-		"link":      func(path string, query url.Values) string { return root + path + "?" + query.Encode() },
-		"delivery":  delivery,
-		"tone":      func(state any) string { return tones[fmt.Sprint(state)] },
-		"event":     func(code string) string { return cmp.Or(eventTitles[code], words(code)) },
-		"reason":    func(code string) string { return cmp.Or(reasons[code], words(code)) },
-		"wait":      func(code string) string { return cmp.Or(waits[code], words(code)+".") },
-		"cause":     report.CauseTitle,
-		"ledger":    func(a ledger.Account) string { return cmp.Or(ledgerAccounts[a], words(a)) },
-		"span":      func(d time.Duration) string { return duration(max(d.Round(time.Second).Seconds(), 1)) },
+		"tryResult": tryResult, "endpointName": endpointName,
+		"service":  func(account, code string) string { return c.Carriers.ServiceName(account, code) },
+		"copyable": func(name string, value any) copyable { return copyable{name, fmt.Sprint(value)} },
+		"link":     func(path string, query url.Values) string { return root + path + "?" + query.Encode() },
+		"delivery": delivery,
+		"tone":     func(state any) string { return tones[fmt.Sprint(state)] },
+		"event":    func(code string) string { return cmp.Or(eventTitles[code], words(code)) },
+		"reason":   func(code string) string { return cmp.Or(reasons[code], words(code)) },
+		"wait":     func(code string) string { return cmp.Or(waits[code], words(code)+".") },
+		"cause":    report.CauseTitle,
+		"ledger":   func(a ledger.Account) string { return cmp.Or(ledgerAccounts[a], words(a)) },
+		"span":     func(d time.Duration) string { return duration(max(d.Round(time.Second).Seconds(), 1)) },
 	}
 }
 
@@ -116,14 +116,6 @@ func fieldName(pointer string) string {
 func capitalize(text string) string {
 	_, size := utf8.DecodeRuneInString(text)
 	return strings.ToUpper(text[:size]) + text[size:]
-}
-
-// host hides the rest of a webhook URL, which may contain a secret.
-func host(address string) string {
-	if u, err := url.Parse(address); err == nil {
-		return u.Host
-	}
-	return "endpoint"
 }
 
 func findingOrder(f reconcile.Finding) string {

@@ -10,6 +10,7 @@ import (
 	"waybill/order/records"
 	"waybill/outbox/accountstate"
 	"waybill/reconcile/store"
+	"waybill/webhook"
 )
 
 // maxWait is how long an order may be pending on an active account before it needs attention. The alert LabelsWaiting
@@ -126,16 +127,18 @@ func (c *Console) showOverview(r *request) error {
 	checklist, err := c.checklist(r, accounts, running)
 	overdue, overdueErr := c.overdueInvoices(r)
 	noDocument, noDocumentErr := c.Records.OverdueDocuments(ctx)
-	if err := cmp.Or(parcelsErr, overdueErr, noDocumentErr, err); err != nil {
+	endpoints, endpointsErr := c.Webhooks.ListWithoutDue(ctx)
+	if err := cmp.Or(parcelsErr, overdueErr, noDocumentErr, endpointsErr, err); err != nil {
 		return err
 	}
+	endpoints = slices.DeleteFunc(endpoints, func(e webhook.Endpoint) bool { return !e.NeedsAttention() })
 	// Until the first order, the checklist asks for a worker instead.
 	noWorker := !running.Has(fleet.Worker) && (len(checklist) == 0 || len(backlogs) > 0)
 	return c.render(r, "overview", "Overview", data{
 		"Checklist": checklist, "Risky": risky, "Parcels": parcels, "Overdue": overdue, "NoWorker": noWorker, "NoDocument": noDocument,
 		"Accounts": accounts, "Capped": capped, "Stopped": stopped, "Delayed": delayed, "Attention": attention, "Exposures": exposures,
-		"Calm":    attention == records.Attention{} && noDocument.Count == 0 && len(parcels)+len(stopped)+len(delayed)+len(exposures)+len(overdue)+len(removed)+len(disagreements) == 0,
-		"Removed": removed, "Running": running, "Disagreements": disagreements, "Charts": period.charts(edges, totals), "Disputes": disputes,
+		"Calm":    attention == records.Attention{} && noDocument.Count == 0 && len(parcels)+len(stopped)+len(delayed)+len(exposures)+len(overdue)+len(removed)+len(disagreements)+len(endpoints) == 0,
+		"Removed": removed, "Running": running, "Disagreements": disagreements, "Charts": period.charts(edges, totals), "Disputes": disputes, "Endpoints": endpoints,
 	})
 }
 

@@ -17,9 +17,12 @@ const (
 	signedIn role = 1
 	support       = signedIn | 2
 	viewer        = signedIn | 4
-	operator      = viewer | support | 8
+	operator      = redeliverer | support | 8
 	finance       = viewer | 16
-	admin         = viewer | 32
+	admin         = redeliverer | 32
+
+	// redeliverer is what operators and admins share. Nobody has it alone.
+	redeliverer = viewer | 64
 )
 
 var roleNames = map[role]string{operator: "operator", finance: "finance", admin: "admin", viewer: "viewer", support: "support"}
@@ -28,6 +31,9 @@ func (r role) has(other role) bool { return r&other == other }
 
 // String omits a role that another one includes.
 func (r role) String() string {
+	if r == redeliverer {
+		return "operator or admin"
+	}
 	var names []string
 	var named role
 	for _, one := range []role{operator, finance, admin, viewer, support} {

@@ -11,9 +11,9 @@ import (
 
 // Attention counts what needs an operator.
 type Attention struct {
-	InDoubt, Unvoided, FailingEndpoints int64
-	OldestDoubt                         *time.Time
-	Recovering, LostCommits             bool
+	InDoubt, Unvoided       int64
+	OldestDoubt             *time.Time
+	Recovering, LostCommits bool
 	// FailedRuns counts the carriers whose latest reconciliation failed or had unreadable input.
 	FailedRuns int64
 }
@@ -23,12 +23,11 @@ func (s Store) Attention(ctx context.Context) (a Attention, err error) {
 	err = s.indexed().QueryRow(ctx, `
 		SELECT count(*), min(created_at),
 			(SELECT count(*) FROM `+unvoidedLabels+`),
-			(SELECT count(*) FROM webhook_endpoints WHERE disabled_at IS NULL AND failures > 0),
 			EXISTS (SELECT FROM recoveries WHERE ended_at IS NULL),
 			EXISTS (SELECT FROM database_lineage WHERE lost_reason <> ''),
 			(SELECT count(*) FROM reconcile_log WHERE exit_status > 1 AND run_id IN (SELECT max(run_id) FROM reconcile_log GROUP BY carrier))
 		FROM label_intents WHERE settled_by = 'person'`).Scan(
-		&a.InDoubt, &a.OldestDoubt, &a.Unvoided, &a.FailingEndpoints, &a.Recovering, &a.LostCommits, &a.FailedRuns)
+		&a.InDoubt, &a.OldestDoubt, &a.Unvoided, &a.Recovering, &a.LostCommits, &a.FailedRuns)
 	return a, err
 }
 

@@ -516,6 +516,8 @@ describe('console', () => {
     t.after(receiver.stop);
     await link('Webhooks').click();
     await link('Create endpoint').click();
+    assert.equal(await field('Send the events of the caller').inputValue(), '');
+    await field('Send the events of the caller').selectOption({ index: 1 });
     await field('URL').fill(`http://[::1]:${receiver.port}/events`);
     await button('Create endpoint').click();
     await see("Add ::1/128 to the workers' WAYBILL_WEBHOOK_NETWORKS");
@@ -527,18 +529,37 @@ describe('console', () => {
     await page.evaluate(() => dispatchEvent(new PageTransitionEvent('pagehide')));
     assert.ok(!(await page.content()).includes(secret), 'the Back button cannot show the secret');
     await link('Done').click();
-    await button(`Send test to ${host}`).click();
+    const name = `${host} (${app.sql(`SELECT right(endpoint_id::text, 6) FROM webhook_endpoints WHERE url = 'http://${host}/events'`)})`;
+    await button(`Send test to ${name}`).click();
     await see('The endpoint accepted the test event.');
     const [{ headers, body }] = receiver.requests;
     const signature = createHmac('sha256', Buffer.from(secret.slice('whsec_'.length), 'base64'))
       .update(`${headers['webhook-id']}.${headers['webhook-timestamp']}.${body}`).digest('base64');
     assert.equal(headers['webhook-signature'], `v1,${signature}`);
     assert.ok(!app.logs().includes(secret), 'no log has the secret');
-    await button(`Disable ${host}`).click();
+    await button(`Disable ${name}`).click();
     await field('Reason').fill('Trial ended');
     await inspect('endpoint-disable');
     await button('Disable endpoint').click();
-    await button(`Enable ${host}`).waitFor();
+    await button(`Enable ${name}`).click();
+
+    receiver.status = 410;
+    await button(`Send test to ${name}`).click();
+    await page.getByRole('alert').getByText('The test event was not delivered. Refused, HTTP 410.').waitFor();
+    await inspect('endpoint-test-failed');
+    await open('');
+    await reloadUntil(`${name} was disabled by a 410 response.`);
+    await inspect('overview-endpoint-gone');
+    await link('View endpoint').click();
+    await see('because it responded with 410 Gone');
+    await inspect('endpoint-gone');
+    await button(`Keep disabled ${name}`).click();
+    await field('Reason').fill('Receiver retired');
+    await button('Keep disabled').click();
+    await see("by an admin's decision");
+    await link('Audit log').click();
+    await see('The endpoint responded with 410 Gone');
+    await inspect('audit-endpoint-gone');
   });
 
   test('sign in through OIDC', async () => {

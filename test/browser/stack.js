@@ -140,15 +140,15 @@ export async function startProvider(origin) {
   };
 }
 
-// Accepts every webhook, and keeps the requests.
+// Responds to every webhook with its current status, and keeps the requests.
 export async function startReceiver() {
   const server = await listen();
-  const requests = [];
+  const receiver = { port: server.address().port, status: 200, requests: [], stop: () => server.close().closeAllConnections() };
   server.on('request', async (request, response) => {
-    requests.push({ headers: request.headers, body: await text(request) });
-    response.end();
+    receiver.requests.push({ headers: request.headers, body: await text(request) });
+    response.writeHead(receiver.status).end();
   });
-  return { port: server.address().port, requests, stop: () => server.close().closeAllConnections() };
+  return receiver;
 }
 
 export function startBrowser() {
