@@ -6,6 +6,8 @@ import (
 	"time"
 	"uuid"
 
+	"github.com/jackc/pgx/v5"
+
 	"waybill/webhook"
 )
 
@@ -35,10 +37,11 @@ func (s Store) Deliveries(ctx context.Context, endpoint uuid.UUID, state, cursor
 		// OFFSET keeps Postgres from searching all of the endpoint's events in the order of their ids.
 		source, state = `(SELECT * FROM webhook_deliveries WHERE endpoint_id = $1 AND state = 'due' AND failures > 0 OFFSET 0) AS d`, ""
 	}
-	items, err := list[Delivery](ctx, s, `
+	rows, _ := s.indexed().Query(ctx, `
 		SELECT event_id, type, intent_id, occurred_at, state, tries, due_since FROM `+source+`
 		WHERE endpoint_id = $1 AND event_id < $2 AND ($3 = '' OR state = $3)
 		ORDER BY event_id DESC LIMIT $4`, endpoint, before, state, PageSize+1)
+	items, err := pgx.CollectRows(rows, pgx.RowToStructByPos[Delivery])
 	return paginate(items, func(d Delivery) string { return d.EventID.String() }), err
 }
 
