@@ -35,7 +35,7 @@ const (
 
 // List returns all endpoints, including disabled ones, ordered by caller and then oldest first.
 func (s *Endpoints) List(ctx context.Context) ([]Endpoint, error) {
-	const due = `SELECT count(*) FROM webhook_deliveries AS d WHERE d.endpoint_id = e.endpoint_id AND d.state = 'due'`
+	const due = `SELECT count(*) FROM webhook_deliveries AS d WHERE d.endpoint_id = e.endpoint_id AND d.state = 'due' AND d.ended_at IS NULL`
 	return s.list(ctx, `(`+due+` AND d.failures = 0) + (`+due+` AND d.failures > 0)`)
 }
 
@@ -52,7 +52,7 @@ func (s *Endpoints) list(ctx context.Context, due string) ([]Endpoint, error) {
 				WHEN EXISTS (
 					SELECT FROM (
 						SELECT d.failures, d.type FROM webhook_deliveries AS d
-						WHERE d.endpoint_id = e.endpoint_id AND d.state = 'due' AND d.failures > 0
+						WHERE d.endpoint_id = e.endpoint_id AND d.state = 'due' AND d.ended_at IS NULL AND d.failures > 0
 						ORDER BY d.next_at DESC
 						LIMIT $1
 					) AS d

@@ -35,7 +35,7 @@ func (s Store) Deliveries(ctx context.Context, endpoint uuid.UUID, state, cursor
 	source := `webhook_deliveries`
 	if state == "failed" {
 		// OFFSET keeps Postgres from searching all of the endpoint's events in the order of their ids.
-		source, state = `(SELECT * FROM webhook_deliveries WHERE endpoint_id = $1 AND state = 'due' AND failures > 0 OFFSET 0) AS d`, ""
+		source, state = `(SELECT * FROM webhook_deliveries WHERE endpoint_id = $1 AND state = 'due' AND ended_at IS NULL AND failures > 0 OFFSET 0) AS d`, ""
 	}
 	rows, _ := s.indexed().Query(ctx, `
 		SELECT event_id, type, intent_id, occurred_at, state, tries, due_since FROM `+source+`
