@@ -82,13 +82,15 @@ func TestANewOrderReadsNoHistoryAfterARestore(t *testing.T) {
 			b.recover(b.clock())
 			require.NoError(t, recoveries(b.box).DeclareRepeated(t.Context(), recovery.Repeated{AllCallers: true, Actor: "ops", Why: "a test"}))
 			testdb.Exec(t, b.explained, `DISCARD PLANS`)
-			first, least := submission(), math.MaxInt
+			first, least := submission(), testdb.Plan{Buffers: math.MaxInt}
 			for n := range int32(8) { // The cheapest round has met no reset of the catalog caches.
 				b.plans()
 				require.NoError(t, b.work(b.accept(version(first, n+1)).IntentID))
-				least = min(least, slices.MaxFunc(b.plans(), func(a, b testdb.Plan) int { return a.Buffers - b.Buffers }).Buffers)
+				if most := slices.MaxFunc(b.plans(), func(a, b testdb.Plan) int { return a.Buffers - b.Buffers }); most.Buffers < least.Buffers {
+					least = most
+				}
 			}
-			require.LessOrEqual(t, least, 2*maxBuffers)
+			require.LessOrEqual(t, least.Buffers, 2*maxBuffers, least.Text)
 		})
 	}
 }

@@ -107,6 +107,20 @@ func TestAReceiverGetsAllThatItAcceptsAndNoFloodWhileItIsDown(t *testing.T) {
 	}
 }
 
+// The manual states the limit of 25 hanging events a second.
+func TestEventsThatHangDelayNoOthersUpToTheLimit(t *testing.T) {
+	t.Parallel()
+	for _, c := range []struct{ rate, hanging int }{{10, 5}, {400, 8}, {400, 25}} {
+		inBubble(t, fmt.Sprintf("%d of %d a second", c.hanging, c.rate), func(t *testing.T) {
+			good := func(e *simulated) bool { return e.mark >= float64(c.hanging)/float64(c.rate) }
+			s := simulate(t, model{latency: 100 * time.Millisecond, jitter: 0.5, fails: func(e *simulated) (int, bool) { return hangs, !good(e) }}, 1, 1)
+			began := time.Now()
+			s.run(2*time.Minute, c.rate)
+			s.requireDelivered(began, began.Add(115*time.Second), 5*time.Second, good)
+		})
+	}
+}
+
 func TestAFailedEventIsRetriedDuringALongBacklog(t *testing.T) {
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
