@@ -42,12 +42,19 @@ END $$;
 
 CREATE OR REPLACE FUNCTION record_parcel_change() RETURNS trigger LANGUAGE plpgsql SET enable_seqscan = off SET jit = off AS $$
 DECLARE
-    versions uuid[] := NEW.intent_id || ARRAY(
-        SELECT v.intent_id FROM label_intents AS i, other_versions(i.intent_id, i.order_id, i.order_text, i.shop, i.parcel_no, i.pieces, i.label_version) AS v
-        WHERE i.intent_id = NEW.intent_id
-    );
+    versions uuid[];
+    replaced uuid[];
 BEGIN
-    INSERT INTO label_changes (label_id, caller_id, must_stay) SELECT label_id, caller_id, must_stay(l) FROM labels AS l WHERE intent_id = ANY (versions);
+    SELECT NEW.intent_id || array_agg(intent_id), array_agg(intent_id) FILTER (WHERE label_version < latest_live) INTO versions, replaced
+    FROM (
+        SELECT v.intent_id, v.label_version, max(v.label_version) FILTER (WHERE v.state = 'live') OVER (PARTITION BY v.parcel_no) AS latest_live
+        FROM label_intents AS i, other_versions(i.intent_id, i.order_id, i.order_text, i.shop, i.parcel_no, i.pieces, i.label_version) AS v
+        WHERE i.intent_id = NEW.intent_id
+    ) AS others;
+    -- must_stay reads all versions again, so calling it for each of them would take quadratic time.
+    INSERT INTO label_changes (label_id, caller_id, must_stay)
+    SELECT label_id, caller_id, CASE WHEN intent_id = ANY (replaced) OR void_state NOT IN ('none', 'refused') THEN true ELSE must_stay(l) END
+    FROM labels AS l WHERE intent_id = ANY (versions);
     PERFORM mark_intents(versions);
     RETURN NULL;
 END $$;

@@ -3,6 +3,7 @@ package outbox
 import (
 	"math"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 	"uuid"
@@ -82,10 +83,10 @@ func TestANewOrderReadsNoHistoryAfterARestore(t *testing.T) {
 			b.recover(b.clock())
 			require.NoError(t, recoveries(b.box).DeclareRepeated(t.Context(), recovery.Repeated{AllCallers: true, Actor: "ops", Why: "a test"}))
 			testdb.Exec(t, b.explained, `DISCARD PLANS`)
-			first, least := submission(), testdb.Plan{Buffers: math.MaxInt}
-			for n := range int32(8) { // The cheapest round has met no reset of the catalog caches.
+			least := testdb.Plan{Buffers: math.MaxInt}
+			for range 8 { // The cheapest round has met no reset of the catalog caches.
 				b.plans()
-				require.NoError(t, b.work(b.accept(version(first, n+1)).IntentID))
+				require.NoError(t, b.work(b.accept(submission()).IntentID))
 				if most := slices.MaxFunc(b.plans(), func(a, b testdb.Plan) int { return a.Buffers - b.Buffers }); most.Buffers < least.Buffers {
 					least = most
 				}
@@ -93,6 +94,20 @@ func TestANewOrderReadsNoHistoryAfterARestore(t *testing.T) {
 			require.LessOrEqual(t, least.Buffers, 2*maxBuffers, least.Text)
 		})
 	}
+}
+
+// A caller that orders one parcel again and again must not make its purchases time out.
+func TestANewVersionCostsTimeInProportionToTheEarlierOnes(t *testing.T) {
+	t.Parallel()
+	const versions = 30
+	b, first := setupPlans(t), submission()
+	for n := range int32(versions) {
+		b.plans()
+		require.NoError(t, b.work(b.accept(version(first, n+1)).IntentID))
+	}
+	reads := slices.DeleteFunc(b.plans(), func(p testdb.Plan) bool { return !strings.Contains(p.Text, "WITH versions AS NOT MATERIALIZED") })
+	require.NotEmpty(t, reads)
+	require.Less(t, len(reads), versions, "reads of all versions")
 }
 
 // Each statement handles one order. Reading the copies in the smallest table would take more than maxBuffers.
