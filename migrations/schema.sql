@@ -1586,6 +1586,8 @@ CREATE TABLE public.webhook_deliveries (
     failures integer DEFAULT 0 NOT NULL,
     tries jsonb DEFAULT '[]'::jsonb NOT NULL,
     endpoint_failures integer,
+    timed_out boolean DEFAULT false NOT NULL,
+    leased boolean DEFAULT false NOT NULL,
     CONSTRAINT webhook_deliveries_end CHECK (((state = 'due'::text) = (ended_at IS NULL))),
     CONSTRAINT webhook_deliveries_state_check CHECK ((state = ANY (ARRAY['due'::text, 'delivered'::text, 'given_up'::text])))
 )
@@ -2306,7 +2308,7 @@ CREATE INDEX webhook_deliveries_given_up ON public.webhook_deliveries USING btre
 
 CREATE INDEX webhook_deliveries_new ON public.webhook_deliveries USING btree (endpoint_id, due_since) WHERE ((ended_at IS NULL) AND (failures = 0));
 
-CREATE INDEX webhook_deliveries_retries ON public.webhook_deliveries USING btree (endpoint_id, next_at) WHERE ((ended_at IS NULL) AND (failures > 0));
+CREATE INDEX webhook_deliveries_retries ON public.webhook_deliveries USING btree (endpoint_id, timed_out, next_at) WHERE ((ended_at IS NULL) AND (failures > 0));
 
 CREATE UNIQUE INDEX webhook_endpoints_active ON public.webhook_endpoints USING btree (caller_id, url) WHERE (disabled_at IS NULL);
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync"
 	"time"
 	"uuid"
@@ -139,30 +140,26 @@ func (c *courier) step(ctx context.Context, ended []*try, waiting bool) (more bo
 	return more, err
 }
 
-// take leases the events for which there is room. There may be more unless both lanes have left a place empty.
+// take leases the events for which there is room. There may be more unless every lane has left a place empty.
 func (c *courier) take(ctx context.Context) (due []delivery, more bool, err error) {
 	h, now := &c.health, c.now()
-	fresh, retries := h.room(now)
-	if fresh+retries == 0 {
+	free := h.room(now)
+	if free == [lanes]int{} {
 		return nil, true, nil
 	}
-	w := wanted{oldest: fresh, retries: retries}
-	if fresh > 0 && h.chooses(now) {
+	w := wanted{places: free}
+	if free[newEvents] > 0 && h.chooses(now) {
 		candidates, err := c.backend.candidates(ctx, c.id)
 		if err != nil {
 			return nil, false, err
 		}
-		w.oldest, w.chosen = 0, h.suspects.choose(candidates, fresh, h.fresh.allowance <= 0)
+		w.places[newEvents], w.chosen = 0, h.suspects.choose(candidates, free[newEvents], h.fresh().allowance <= 0)
 	}
 	due, err = c.backend.take(ctx, c.id, w)
 	for _, d := range due {
-		if d.failures > 0 {
-			retries--
-		} else {
-			fresh--
-		}
+		free[d.lane()]--
 	}
-	return due, fresh <= 0 || retries == 0, err
+	return due, slices.Min(free[:]) <= 0, err
 }
 
 // finish stores what ended requests show about their events and about the endpoint. An event that was not sent stays leased.

@@ -45,6 +45,7 @@ type delivery struct {
 	event       Event
 	traceParent string
 	failures    int
+	timedOut    bool // at its last attempt
 }
 
 // endpoint returns nil if there is none, or none that is to be called now.
@@ -77,29 +78,30 @@ func (s *Sender) endpoint(ctx context.Context, id uuid.UUID) (*endpoint, error) 
 	return &e, nil
 }
 
-// wanted is what a courier has room for: some of the oldest new events or some chosen ones, and some due retries.
+// wanted is what a courier has room for: a number of the oldest events in each lane, and some chosen ones.
 type wanted struct {
-	oldest, retries int
-	chosen          []uuid.UUID
+	places [lanes]int
+	chosen []uuid.UUID
 }
 
 // take leases events that no other worker has taken. Other workers leave them alone for the time of a lease.
 func (s *Sender) take(ctx context.Context, id uuid.UUID, w wanted) ([]delivery, error) {
-	fresh, retries := eventqueue.Starts(s.cfg.Tracker.Positions(), id)
+	fromNew, fromRetry := eventqueue.Starts(s.cfg.Tracker.Positions(), id)
 	rows, _ := bykey.QueryUnder(ctx, s.db, inIndexOrder, `
 		WITH taken AS (
 			UPDATE webhook_deliveries
-			SET next_at = clock_timestamp() + make_interval(secs => $2)
+			SET next_at = clock_timestamp() + make_interval(secs => $2), leased = true
 			WHERE ctid = ANY (
 				ARRAY(SELECT d.ctid`+eventqueue.Ready("$1", "$3")+`LIMIT $4 FOR UPDATE SKIP LOCKED)
-				|| ARRAY(SELECT d.ctid`+eventqueue.Retries("$1", "$5")+`LIMIT $6 FOR UPDATE SKIP LOCKED)
-				|| ARRAY(SELECT d.ctid FROM unnest($7::uuid[]) AS chosen (event_id), LATERAL (
+				|| ARRAY(SELECT d.ctid`+eventqueue.Retries("$1", "$5", false)+`LIMIT $6 FOR UPDATE SKIP LOCKED)
+				|| ARRAY(SELECT d.ctid`+eventqueue.Retries("$1", "$5", true)+`LIMIT $7 FOR UPDATE SKIP LOCKED)
+				|| ARRAY(SELECT d.ctid FROM unnest($8::uuid[]) AS chosen (event_id), LATERAL (
 					SELECT d.ctid FROM webhook_deliveries AS d
 					WHERE d.endpoint_id = $1 AND d.event_id = chosen.event_id AND d.ended_at IS NULL AND d.next_at <= now()
 					FOR UPDATE SKIP LOCKED
 				) AS d))
 			RETURNING *
-		)`+selectTaken, id, lease.Seconds(), fresh, w.oldest, retries, w.retries, w.chosen)
+		)`+selectTaken, id, lease.Seconds(), fromNew, w.places[newEvents], fromRetry, w.places[retries], w.places[slowRetries], w.chosen)
 	due, err := pgx.CollectRows(rows, s.scanDelivery)
 	if err != nil {
 		return nil, fmt.Errorf("taking what is due to endpoint %s: %w", id, err)
@@ -109,7 +111,7 @@ func (s *Sender) take(ctx context.Context, id uuid.UUID, w wanted) ([]delivery, 
 
 // selectTaken reads the events of a CTE named taken, for scanDelivery.
 var selectTaken = `
-	SELECT t.event_id, t.failures, t.type, t.occurred_at, t.revision, coalesce(i.trace_parent, '') AS trace_parent,
+	SELECT t.event_id, t.failures, t.timed_out, t.type, t.occurred_at, t.revision, coalesce(i.trace_parent, '') AS trace_parent,
 		i.intent_id, coalesce(i.shop, '') AS shop, i.parcel_no, i.label_version, ` + accountid.NameSQL("i.carrier") + ` AS carrier,
 		CASE WHEN NOT i.order_quoted THEN coalesce(i.order_id, i.order_text::bigint) END AS order_id,
 		CASE WHEN i.order_quoted THEN coalesce(i.order_text, i.order_id::text) ELSE '' END AS order_text,
@@ -133,6 +135,7 @@ func (s *Sender) scanDelivery(row pgx.CollectableRow) (delivery, error) {
 	t, err := pgx.RowToStructByName[struct {
 		EventID           uuid.UUID
 		Failures          int
+		TimedOut          bool
 		Type, TraceParent string
 		OccurredAt        time.Time
 		Data
@@ -141,5 +144,5 @@ func (s *Sender) scanDelivery(row pgx.CollectableRow) (delivery, error) {
 		t.TrackingURL = s.cfg.TrackingURL(*t.Carrier, *t.Service, *t.TrackingNo)
 	}
 	event := Event{Type: t.Type, Timestamp: t.OccurredAt.UTC(), Data: t.Data}
-	return delivery{eventID: t.EventID, event: event, traceParent: t.TraceParent, failures: t.Failures}, err
+	return delivery{eventID: t.EventID, event: event, traceParent: t.TraceParent, failures: t.Failures, timedOut: t.TimedOut}, err
 }

@@ -26,9 +26,9 @@ var probeRetries = loop.Doubling(longestRest).For(retryFor)
 
 // health is what one worker knows about an endpoint. It decides what may be sent, and does no I/O.
 type health struct {
-	fresh, retries places
-	open           map[*try]struct{}
-	suspects       suspects
+	lanes    [lanes]places
+	open     map[*try]struct{}
+	suspects suspects
 
 	// latest is the accepted request that began last, and acceptedAt is when any was last accepted.
 	latest     try
@@ -42,22 +42,17 @@ type health struct {
 
 func newHealth() health {
 	return health{
-		fresh: newPlaces(newEventBounds), retries: newPlaces(retryBounds), open: map[*try]struct{}{},
+		lanes: [lanes]places{newPlaces(newEventBounds), newPlaces(retryBounds), newPlaces(retryBounds)}, open: map[*try]struct{}{},
 		suspects: suspects{types: map[string]int{}, shops: map[string]int{}},
 	}
 }
 
-func (h *health) lane(d delivery) *places {
-	if d.failures > 0 {
-		return &h.retries
-	}
-	return &h.fresh
-}
+func (h *health) fresh() *places { return &h.lanes[newEvents] }
 
 // observe takes the endpoint's stored failures, so that an outage or a recovery that one worker finds applies to all.
 func (h *health) observe(failures int) {
-	for _, p := range []*places{&h.fresh, &h.retries} {
-		if failures > 1 || failures == 1 && h.fresh.allowance <= 0 {
+	for l := range lanes {
+		if p := &h.lanes[l]; failures > 1 || failures == 1 && h.fresh().allowance <= 0 {
 			p.allowance = min(p.allowance, 0)
 		} else if failures == 0 && h.failures > 0 {
 			p.renew()
@@ -67,11 +62,11 @@ func (h *health) observe(failures int) {
 }
 
 // probing reports whether the endpoint has used up its allowance of new events.
-func (h *health) probing() bool { return h.failures > 1 || h.fresh.probing() }
+func (h *health) probing() bool { return h.failures > 1 || h.fresh().probing() }
 
 // chooses reports whether new events are chosen by [suspects.choose] instead of taken in order.
 func (h *health) chooses(now time.Time) bool {
-	return h.fresh.allowance <= 0 || now.Before(h.recoversUntil)
+	return h.fresh().allowance <= 0 || now.Before(h.recoversUntil)
 }
 
 func (h *health) patience() time.Duration { return stragglerFactor*h.latest.took + stragglerMargin }
@@ -80,39 +75,39 @@ func (h *health) straggles(t *try, now time.Time) bool {
 	return t.began.Before(h.latest.began) && now.Sub(t.began) > h.patience()
 }
 
-// count returns a lane's open requests, and those among them that are not stragglers.
-func (h *health) count(p *places, now time.Time) (open, active int) {
+// count returns each lane's open requests, and those among them that are not stragglers.
+func (h *health) count(now time.Time) (open, active [lanes]int) {
 	for t := range h.open {
-		if h.lane(t.delivery) == p {
-			if open++; !h.straggles(t, now) {
-				active++
-			}
+		if open[t.lane()]++; !h.straggles(t, now) {
+			active[t.lane()]++
 		}
 	}
 	return open, active
 }
 
-// room returns the numbers of new events and of retries that may be sent now.
-func (h *health) room(now time.Time) (fresh, retries int) {
-	free := func(p *places) int {
-		open, active := h.count(p, now)
-		return p.free(open, active, h.patience(), now)
+// room returns the number of requests that each lane may send now.
+func (h *health) room(now time.Time) (free [lanes]int) {
+	open, active := h.count(now)
+	for l := range lanes {
+		free[l] = h.lanes[l].free(open[l], active[l], h.patience(), now)
 	}
-	return free(&h.fresh), free(&h.retries)
+	return free
 }
 
 // begin opens a request for each event.
 func (h *health) begin(due []delivery, now time.Time) (tries []*try) {
-	sent := map[*places]int{}
+	var sent [lanes]int
 	for _, d := range due {
 		t := &try{delivery: d, began: now, last: eventRetries.Spent(d.failures + 1)}
 		tries, h.open[t] = append(tries, t), struct{}{}
-		sent[h.lane(d)]++
+		sent[d.lane()]++
 		h.suspects.add(d.event)
 	}
-	for p, n := range sent {
-		_, active := h.count(p, now)
-		p.fill(n, active, now)
+	_, active := h.count(now)
+	for l, n := range sent {
+		if n > 0 {
+			h.lanes[l].fill(n, active[l], now)
+		}
 	}
 	return tries
 }
@@ -145,18 +140,19 @@ func (h *health) end(tries []*try, now time.Time) (v verdict) {
 }
 
 func (h *health) accept(t *try, now time.Time) {
-	if h.fresh.probing() && !t.began.Before(h.fresh.lastSent) {
+	if h.fresh().probing() && !t.began.Before(h.fresh().lastSent) {
 		h.recoversUntil = now.Add(recoveryTime)
 	}
 	if !h.straggles(t, t.began.Add(t.took)) {
-		h.lane(t.delivery).accepted(t, now)
+		h.lanes[t.lane()].accepted(t, now)
 	}
 	if !t.began.Before(h.latest.began) {
 		h.latest = *t
 	}
 	h.acceptedAt = now
-	h.fresh.renew()
-	h.retries.renew()
+	for l := range lanes {
+		h.lanes[l].renew()
+	}
 	h.suspects.clear(t.event)
 }
 
@@ -165,9 +161,9 @@ func (h *health) fail(t *try, v *verdict) {
 	retry := t.failures > 0
 	switch {
 	case t.answer.unavailable() && !h.straggles(t, t.began.Add(t.took)):
-		h.lane(t.delivery).overloaded()
+		h.lanes[t.lane()].overloaded()
 	case retry && !t.answer.unavailable() && h.failures == 0:
-		h.retries.allowance++ // A working receiver has rejected the event again, which says nothing new.
+		h.lanes[t.lane()].allowance++ // A working receiver has rejected the event again, which says nothing new.
 	}
 	if !v.accepted && !h.acceptedAt.After(t.began) && (!retry || h.failures > 0) {
 		if v.failure = &t.answer; h.probing() {

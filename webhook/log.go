@@ -20,13 +20,14 @@ type Delivery struct {
 	Tries      []Try
 }
 
-// Log returns up to most of an endpoint's events, newest first. With undelivered, it omits the delivered ones.
+// Log returns up to most of an endpoint's events, newest first. With undelivered, it omits the delivered ones, and begins with
+// those that wait for a retry, because new events would otherwise hide every error.
 func (s *Endpoints) Log(ctx context.Context, id uuid.UUID, undelivered bool, most int) ([]Delivery, error) {
+	const events = `SELECT event_id, type, intent_id, occurred_at, state, tries FROM webhook_deliveries WHERE endpoint_id = $1 AND `
+	const retrying = `($2 AND ended_at IS NULL AND failures > 0)`
 	rows, _ := s.db.Query(ctx, `
-		SELECT event_id, type, intent_id, occurred_at, state, tries
-		FROM webhook_deliveries
-		WHERE endpoint_id = $1 AND (state <> 'delivered' OR NOT $2)
-		ORDER BY event_id DESC
+		(SELECT * FROM (`+events+retrying+` OFFSET 0) AS d ORDER BY event_id DESC LIMIT $3)
+		UNION ALL (`+events+`(state <> 'delivered' OR NOT $2) AND NOT `+retrying+` ORDER BY event_id DESC LIMIT $3)
 		LIMIT $3`, id, undelivered, most)
 	found, err := pgx.CollectRows(rows, pgx.RowToStructByPos[Delivery])
 	if err != nil {

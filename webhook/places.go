@@ -2,16 +2,37 @@ package webhook
 
 import (
 	"cmp"
+	"math"
 	"net/http"
 	"time"
 )
 
-// bounds are the fewest, the usual and the most requests that a worker has open for one lane of an endpoint.
-type bounds struct{ fewest, usual, most int }
+// lane is a kind of request that has places of its own, so that it waits for no other kind.
+type lane int
+
+const (
+	newEvents lane = iota
+	retries
+	slowRetries // The last attempt timed out.
+	lanes
+)
+
+func (d delivery) lane() lane {
+	switch {
+	case d.failures == 0:
+		return newEvents
+	case d.timedOut:
+		return slowRetries
+	}
+	return retries
+}
+
+// bounds are the usual and the most requests that a worker has open for one lane of an endpoint.
+type bounds struct{ usual, most int }
 
 var (
-	newEventBounds = bounds{fewest: 2, usual: 32, most: 512}
-	retryBounds    = bounds{fewest: 1, usual: 8, most: 128}
+	newEventBounds = bounds{usual: 32, most: 512}
+	retryBounds    = bounds{usual: 8, most: 128}
 )
 
 const (
@@ -60,7 +81,7 @@ type round struct {
 
 func newPlaces(b bounds) places { return places{bounds: b, size: b.usual, allowance: b.usual} }
 
-func (p *places) limit() int { return max(p.size-int(p.shed), p.fewest) }
+func (p *places) limit() int { return max(p.size-int(math.Ceil(p.shed)), 1) }
 
 // free returns the number of requests that may be sent now. active counts the open requests that are not stragglers. If they
 // fill the lane for longer than patience, only a probe can show whether they hang on their own.
@@ -91,7 +112,7 @@ func (p *places) renew() {
 }
 
 // overloaded withdraws a place.
-func (p *places) overloaded() { p.shed = min(p.shed+1, float64(p.size-p.fewest)) }
+func (p *places) overloaded() { p.shed = min(p.shed+1, float64(p.size-1)) }
 
 // accepted takes an accepted request, and resizes the lane at the end of a round.
 func (p *places) accepted(t *try, now time.Time) {

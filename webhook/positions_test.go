@@ -77,7 +77,7 @@ func TestEventsThatWaitForALaterRetryCostNothing(t *testing.T) {
 				plans()
 				_, topicsErr := s.dueTopics(t.Context())
 				_, candidatesErr := s.candidates(t.Context(), hook)
-				due, takeErr := s.take(t.Context(), hook, wanted{oldest: 32, retries: 8})
+				due, takeErr := s.take(t.Context(), hook, wanted{places: [lanes]int{32, 8, 8}})
 				records, err := s.takeInOrder(t.Context(), topic, topicBatch)
 				require.NoError(t, errors.Join(topicsErr, candidatesErr, takeErr, err, position.New(explained, eventqueue.Queue, time.Now).Advance(t.Context())))
 				require.Len(t, append(due, records...), 10)

@@ -78,7 +78,7 @@ func newClient(allowed []netip.Prefix) *http.Client {
 			DialContext:            (&net.Dialer{Timeout: Timeout / 3, Control: newGuard(allowed)}).DialContext,
 			TLSClientConfig:        &tls.Config{MinVersion: tls.VersionTLS12},
 			ForceAttemptHTTP2:      true,
-			MaxIdleConnsPerHost:    newEventBounds.most + retryBounds.most,
+			MaxIdleConnsPerHost:    newEventBounds.most + 2*retryBounds.most,
 			IdleConnTimeout:        time.Minute,
 			MaxResponseHeaderBytes: maxAnswer,
 		},

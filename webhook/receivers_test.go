@@ -80,9 +80,11 @@ func TestAReceiverGetsAllThatItAcceptsAndNoFloodWhileItIsDown(t *testing.T) {
 			s.run(50*time.Second, rate)
 			s.requireDelivered(began, began.Add(30*time.Second), 5*time.Second, good)
 			s.requireDelivered(began.Add(30*time.Second), began.Add(45*time.Second), 2*time.Second, good)
-			if status != hangs || subset == "none" { // Retries that hang can fill the places of the other retries.
-				s.requireDelivered(began, began.Add(30*time.Second), 15*time.Second, flaky)
+			retryDelay := 15 * time.Second
+			if status == http.StatusTooManyRequests || status == http.StatusServiceUnavailable { // Such responses slow all retries.
+				retryDelay = 25 * time.Second
 			}
+			s.requireDelivered(began, began.Add(25*time.Second), retryDelay, flaky)
 
 			s.change(func() { down = true })
 			rate := min(rate, 10)
@@ -90,7 +92,7 @@ func TestAReceiverGetsAllThatItAcceptsAndNoFloodWhileItIsDown(t *testing.T) {
 			if subset == "none" {
 				require.Less(t, first.requests, workers*(newEventBounds.most+100))
 			}
-			probesPerMinute := 8
+			probesPerMinute := 10
 			if outageStatus == hangs { // The other workers learn of a probe only when it has failed.
 				probesPerMinute *= workers
 			}
@@ -112,11 +114,19 @@ func TestEventsThatHangDelayNoOthersUpToTheLimit(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ rate, hanging int }{{10, 5}, {400, 8}, {400, 25}} {
 		inBubble(t, fmt.Sprintf("%d of %d a second", c.hanging, c.rate), func(t *testing.T) {
-			good := func(e *simulated) bool { return e.mark >= float64(c.hanging)/float64(c.rate) }
-			s := simulate(t, model{latency: 100 * time.Millisecond, jitter: 0.5, fails: func(e *simulated) (int, bool) { return hangs, !good(e) }}, 1, 1)
+			bad := func(e *simulated) bool { return e.mark < float64(c.hanging)/float64(c.rate) }
+			flaky := func(e *simulated) bool { return e.mark > 0.95 }
+			s := simulate(t, model{latency: 100 * time.Millisecond, jitter: 0.5, fails: func(e *simulated) (int, bool) {
+				if flaky(e) {
+					return http.StatusInternalServerError, len(e.sent) == 0
+				}
+				return hangs, bad(e)
+			}}, 1, 1)
 			began := time.Now()
 			s.run(2*time.Minute, c.rate)
-			s.requireDelivered(began, began.Add(115*time.Second), 5*time.Second, good)
+			s.run(15*time.Second, 0)
+			s.requireDelivered(began, time.Now(), 5*time.Second, func(e *simulated) bool { return !bad(e) && !flaky(e) })
+			s.requireDelivered(began, time.Now(), 12*time.Second, flaky)
 		})
 	}
 }
@@ -130,7 +140,7 @@ func TestAFailedEventIsRetriedDuringALongBacklog(t *testing.T) {
 		s.add(5000)
 		s.run(2*time.Minute, 0)
 		s.change(func() {
-			require.NotEmpty(t, s.fresh)
+			require.NotEmpty(t, s.queues[newEvents])
 			var retried int
 			for _, e := range s.events {
 				if e.mark < 0.05 && len(e.sent) > 0 && time.Since(e.sent[0]) > 10*time.Second {
@@ -234,6 +244,7 @@ func TestThePlacesFollowAReceiverThatChanges(t *testing.T) {
 func TestAnOverloadedReceiverGetsFewerRequests(t *testing.T) {
 	t.Parallel()
 	for _, m := range []model{
+		{slots: 2, sheds: 429, latency: 600 * time.Millisecond},
 		{slots: 4, sheds: 429, latency: 50 * time.Millisecond},
 		{slots: 8, sheds: 503, latency: 100 * time.Millisecond},
 		{slots: 20, sheds: 429, latency: 300 * time.Millisecond},

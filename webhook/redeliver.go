@@ -54,8 +54,10 @@ func (s *Endpoints) redeliver(
 			), changed AS (
 				UPDATE webhook_deliveries
 				-- Distinct times keep the events in their order.
-				SET state = 'due', ended_at = NULL, due_since = (SELECT clock_timestamp()) + (n - 1) * interval '1 microsecond', next_at = now(),
-					failures = 0, endpoint_failures = NULL
+				SET state = 'due', ended_at = NULL, due_since = (SELECT clock_timestamp()) + (n - 1) * interval '1 microsecond',
+					failures = 0, endpoint_failures = NULL,
+					-- An event whose request is open must not be sent twice at once.
+					next_at = CASE WHEN leased AND state = 'due' THEN least(next_at, clock_timestamp() + $4::interval) ELSE now() END
 				FROM matched
 				WHERE endpoint_id = $1 AND event_id = matched.id AND `+condition+` AND (state <> 'due' OR failures > 0
 					-- An event that waits for Kafka keeps its place and its lease.
@@ -63,7 +65,7 @@ func (s *Endpoints) redeliver(
 				RETURNING 1
 			)
 			SELECT count(*), (SELECT count(*) FROM changed) FROM matched`,
-			id, suspended, arg).Scan(&matched, &changed)
+			id, suspended, arg, lease).Scan(&matched, &changed)
 		if err != nil {
 			return fmt.Errorf("making events due to endpoint %s: %w", id, err)
 		}
@@ -93,7 +95,7 @@ func wake(ctx context.Context, tx pgx.Tx, id uuid.UUID) (suspended bool, err err
 		_, err = tx.Exec(ctx, `UPDATE webhook_endpoints SET failures = 0, rests_until = `+awake+` WHERE endpoint_id = $1`, id)
 	}
 	if err != nil {
-		return false, fmt.Errorf("waking endpoint %s: %w", id, err)
+		return false, fmt.Errorf("sending to endpoint %s: %w", id, err)
 	}
 	return suspended, nil
 }

@@ -98,7 +98,7 @@ func (p *picky) rest() (requests int) {
 
 func (p *picky) requireAllArrived() {
 	p.t.Helper()
-	require.EqualValues(p.t, p.wanted, p.accepted.Load())
+	require.EqualValues(p.t, p.wanted, p.accepted.Load(), "%d events were given up", p.count(countGivenUp))
 }
 
 func TestOtherEventsArriveWithinOneRest(t *testing.T) {

@@ -69,6 +69,8 @@ func (s *Sender) record(ctx context.Context, id uuid.UUID, tries []try) error {
 		columns.Of("endpoint_id", "uuid", func(*try) uuid.UUID { return id }),
 		columns.Of("event_id", "uuid", func(t *try) uuid.UUID { return t.eventID }),
 		columns.Of("state", "text", (*try).state),
+		columns.Of("failures", "integer", func(t *try) int { return t.failures }),
+		columns.Of("timed_out", "boolean", func(t *try) bool { return t.answer.outcome == timedOut && !t.answer.keepsPlace }),
 		columns.Of("delay", "float8", func(t *try) float64 { return t.retryDelay().Seconds() }),
 		columns.Of("line", "jsonb", func(t *try) string { return lines[t.eventID] }))
 	_, err := s.db.Exec(ctx, `
@@ -76,11 +78,13 @@ func (s *Sender) record(ctx context.Context, id uuid.UUID, tries []try) error {
 		SET state = t.state,
 			ended_at = CASE WHEN t.state <> 'due' THEN clock_timestamp() END,
 			next_at = clock_timestamp() + make_interval(secs => t.delay),
-			failures = d.failures + (t.delay > 0)::integer,
+			failures = d.failures + (t.delay > 0)::integer, timed_out = t.timed_out, leased = false,
 			tries = `+keptTries+` || t.line
 		FROM `+results.As("t")+`
 		-- A constant endpoint, or a test of the state, would let the planner read the whole backlog for every batch.
-		WHERE d.endpoint_id = t.endpoint_id AND d.event_id = t.event_id AND d.ended_at IS NULL`,
+		WHERE d.endpoint_id = t.endpoint_id AND d.event_id = t.event_id AND d.ended_at IS NULL
+			-- A redelivery has reset the failures meanwhile, and must not inherit the old schedule. It follows when the lease ends.
+			AND (d.failures >= t.failures OR t.state = 'delivered')`,
 		append([]any{replan}, results.Args()...)...)
 	if err != nil {
 		return fmt.Errorf("storing the results of %d events for endpoint %s: %w", len(tries), id, err)

@@ -146,7 +146,7 @@ func TestSendAgain(t *testing.T) {
 		w, r := newWorld(t), newReceiver(t)
 		id, _ := w.endpoint(r.url)
 		w.buy()
-		due, err := w.sender.take(t.Context(), id, wanted{oldest: 1}) // and dies
+		due, err := w.sender.take(t.Context(), id, wanted{places: [lanes]int{newEvents: 1}}) // and dies
 		require.NoError(t, err)
 		require.Len(t, due, 1)
 		w.ring(id)
@@ -278,6 +278,73 @@ func TestAStoppingWorkerRecordsItsOpenRequests(t *testing.T) {
 	require.NoError(t, w.sender.Close(t.Context()))
 	require.Len(t, r.all(), 2)
 	require.Zero(t, w.count(countDue))
+}
+
+func TestARedeliveryWaitsForTheOpenRequest(t *testing.T) {
+	t.Parallel()
+	for _, failures := range []int{0, eventRetries.Attempts - 1} {
+		t.Run(fmt.Sprint(failures, " failures"), func(t *testing.T) {
+			t.Parallel()
+			w := newWorld(t)
+			id, _ := w.endpoint(newReceiver(t).url)
+			w.buy()
+			w.exec(`UPDATE webhook_deliveries SET failures = $1`, failures)
+			take := func() []delivery {
+				due, err := w.sender.take(t.Context(), id, wanted{places: [lanes]int{1, 1, 1}})
+				require.NoError(t, err)
+				return due
+			}
+			open := take()
+			require.NoError(t, w.endpoints.Redeliver(t.Context(), id, open[0].eventID))
+			require.Empty(t, take())
+
+			failed := try{delivery: open[0], answer: answer{outcome: timedOut}, last: eventRetries.Spent(failures + 1)}
+			require.NoError(t, w.sender.record(t.Context(), id, []try{failed}))
+			require.Equal(t, 1, w.count(countDue+` AND next_at <= now() + $1::interval`, lease), "the redelivery still follows")
+		})
+	}
+}
+
+func TestARetryAfterATimeoutHasItsOwnLane(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	id, _ := w.endpoint(newReceiver(t).url)
+	w.queue(id, 2)
+	take := func(l lane) (due []delivery) {
+		var want wanted
+		want.places[l] = 2
+		due, err := w.sender.take(t.Context(), id, want)
+		require.NoError(t, err)
+		return due
+	}
+	due := take(newEvents)
+	require.NoError(t, w.sender.record(t.Context(), id, []try{
+		{delivery: due[0], answer: answer{outcome: refused, status: http.StatusInternalServerError}},
+		{delivery: due[1], answer: answer{outcome: timedOut}},
+	}))
+	w.later()
+	for i, l := range []lane{retries, slowRetries} {
+		again := take(l)
+		require.Len(t, again, 1)
+		require.Equal(t, due[i].eventID, again[0].eventID)
+		require.Equal(t, l, again[0].lane())
+	}
+}
+
+func TestTheLogOfUndeliveredEventsBeginsWithTheFailedOnes(t *testing.T) {
+	t.Parallel()
+	w, r := newWorld(t), newReceiver(t)
+	r.will(status(http.StatusInternalServerError))
+	id, _ := w.endpoint(r.url)
+	w.buy()
+	w.ring(id)
+	w.buy()
+	for undelivered, tries := range map[bool][]int{true: {1, 0}, false: {0, 1}} {
+		log, err := w.endpoints.Log(t.Context(), id, undelivered, 10)
+		require.NoError(t, err)
+		require.Len(t, log, 2)
+		require.Equal(t, tries, []int{len(log[0].Tries), len(log[1].Tries)})
+	}
 }
 
 func TestAJobThatArrivesDuringTheLastStepIsNotForgotten(t *testing.T) {

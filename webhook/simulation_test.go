@@ -53,9 +53,10 @@ type simulation struct {
 	model
 	random *rand.Rand
 
-	events, fresh, retries []*simulated
-	failures               int
-	restsUntil             time.Time
+	events     []*simulated
+	queues     [lanes][]*simulated
+	failures   int
+	restsUntil time.Time
 
 	free              []time.Time // when each handler becomes free
 	open, mostOpen    int
@@ -95,7 +96,7 @@ func (s *simulation) add(n int) {
 		binary.BigEndian.PutUint64(e.eventID[:], uint64(len(s.events)))
 		binary.BigEndian.PutUint64(e.eventID[8:], s.random.Uint64())
 		e.event.Type, e.event.Data.Shop = simulatedTypes[s.random.IntN(3)], simulatedShops[s.random.IntN(3)]
-		s.events, s.fresh = append(s.events, e), append(s.fresh, e)
+		s.events, s.queues[newEvents] = append(s.events, e), append(s.queues[newEvents], e)
 	}
 }
 
@@ -141,7 +142,7 @@ func (s *simulation) endpoint(context.Context, uuid.UUID) (*endpoint, error) {
 func (s *simulation) candidates(context.Context, uuid.UUID) (found []candidate, _ error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	ends := s.fresh
+	ends := s.queues[newEvents]
 	if len(ends) > 2*candidatesPerEnd {
 		ends = slices.Concat(ends[:candidatesPerEnd], ends[len(ends)-candidatesPerEnd:])
 	}
@@ -154,15 +155,14 @@ func (s *simulation) candidates(context.Context, uuid.UUID) (found []candidate, 
 func (s *simulation) take(_ context.Context, _ uuid.UUID, w wanted) (due []delivery, _ error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	for ; w.oldest > 0 && len(s.fresh) > 0; w.oldest-- {
-		due, s.fresh = append(due, s.fresh[0].delivery), s.fresh[1:]
-	}
-	for ; w.retries > 0 && len(s.retries) > 0 && !s.retries[0].nextAt.After(time.Now()); w.retries-- {
-		due, s.retries = append(due, s.retries[0].delivery), s.retries[1:]
+	for l, n := range w.places {
+		for ; n > 0 && len(s.queues[l]) > 0 && !s.queues[l][0].nextAt.After(time.Now()); n-- {
+			due, s.queues[l] = append(due, s.queues[l][0].delivery), s.queues[l][1:]
+		}
 	}
 	for _, id := range w.chosen {
-		if i := slices.Index(s.fresh, s.find(id)); i >= 0 {
-			due, s.fresh = append(due, s.fresh[i].delivery), slices.Delete(s.fresh, i, i+1)
+		if i := slices.Index(s.queues[newEvents], s.find(id)); i >= 0 {
+			due, s.queues[newEvents] = append(due, s.queues[newEvents][i].delivery), slices.Delete(s.queues[newEvents], i, i+1)
 		}
 	}
 	return due, nil
@@ -173,9 +173,9 @@ func (s *simulation) record(_ context.Context, _ uuid.UUID, tries []try) error {
 	defer s.mu.Unlock()
 	for _, t := range tries {
 		if e := s.find(t.eventID); t.state() == "due" {
-			e.failures, e.nextAt = e.failures+1, time.Now().Add(t.retryDelay())
-			i, _ := slices.BinarySearchFunc(s.retries, e, func(a, b *simulated) int { return a.nextAt.Compare(b.nextAt) })
-			s.retries = slices.Insert(s.retries, i, e)
+			e.failures, e.timedOut, e.nextAt = e.failures+1, t.answer.outcome == timedOut, time.Now().Add(t.retryDelay())
+			i, _ := slices.BinarySearchFunc(s.queues[e.lane()], e, func(a, b *simulated) int { return a.nextAt.Compare(b.nextAt) })
+			s.queues[e.lane()] = slices.Insert(s.queues[e.lane()], i, e)
 		}
 	}
 	return nil

@@ -18,7 +18,7 @@ import (
 // topic does not count against its events, so an event is new unless the broker rejected the record itself.
 func topicHead(value string) string {
 	return `((SELECT ` + value + eventqueue.New("e.endpoint_id", "start.fresh", "true") + `LIMIT 1)
-		UNION ALL (SELECT ` + value + eventqueue.Retries("e.endpoint_id", "start.retries") + `LIMIT 1) LIMIT 1)`
+		UNION ALL (SELECT ` + value + eventqueue.Retries("e.endpoint_id", "start.retries", false) + `LIMIT 1) LIMIT 1)`
 }
 
 // oneByOne makes Postgres walk a queue in order and look up each event that it joins, whatever the statistics say.
@@ -68,7 +68,7 @@ func (s *Sender) takeInOrder(ctx context.Context, id uuid.UUID, most int) (due [
 		rows, _ := bykey.QueryUnder(ctx, tx, oneByOne, `
 			WITH oldest AS MATERIALIZED (
 				(SELECT endpoint_id, event_id, next_at`+eventqueue.New("$1", "$5", "true")+`LIMIT $2)
-				UNION ALL (SELECT endpoint_id, event_id, next_at`+eventqueue.Retries("$1", "$6")+`LIMIT $4)
+				UNION ALL (SELECT endpoint_id, event_id, next_at`+eventqueue.Retries("$1", "$6", false)+`LIMIT $4)
 			), taken AS (
 				UPDATE webhook_deliveries AS d
 				SET next_at = clock_timestamp() + make_interval(secs => $3)

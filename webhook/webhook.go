@@ -4,8 +4,8 @@
 // An event is delivered at least once, in no guaranteed order, and with the same id each time. The queue is the table
 // webhook_deliveries. A job only wakes an endpoint's courier, of which each worker has one.
 //
-// A courier has places for open requests, and each response frees its place. New events and due retries are separate lanes with places
-// of their own, so neither delays the other. Each lane follows these rules:
+// A courier has places for open requests, and each response frees its place. New events, retries after a timeout and other retries are
+// three lanes with places of their own, so that none delays another. Each lane follows these rules:
 //
 //   - A request that hangs while later ones are accepted is a straggler. It gives up its place, and counts only towards the lane's maximum.
 //   - The places grow while they are all used and the response time stays the same. A longer response time shows a queue at the receiver,

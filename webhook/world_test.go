@@ -158,7 +158,8 @@ func (w *world) ring(id uuid.UUID) {
 // later lets all that is waited for come.
 func (w *world) later() {
 	w.t.Helper()
-	w.exec(`UPDATE webhook_deliveries SET next_at = now() WHERE state = 'due'`)
+	// As in their schedule, the events that have failed least are due first.
+	w.exec(`UPDATE webhook_deliveries SET next_at = now() - interval '1 millisecond' / (failures + 1) WHERE state = 'due'`)
 	w.exec(`UPDATE webhook_endpoints SET rests_until = now()`)
 	w.skipped.Add(int64(longestRest))
 }

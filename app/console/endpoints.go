@@ -72,7 +72,7 @@ func (c *Console) disableEndpoint(r *request) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return "Disabled the endpoint.", c.Webhooks.Disable(audit.WithReason(r.Context(), why), r.pathID("id"))
+	return "The endpoint is disabled.", c.Webhooks.Disable(audit.WithReason(r.Context(), why), r.pathID("id"))
 }
 
 func (c *Console) enableEndpoint(r *request) (string, error) {

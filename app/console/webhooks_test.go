@@ -23,10 +23,12 @@ func (f *fixture) endpoint(path string) (id, name string) {
 	return id, "orders.example.com (" + id[len(id)-6:] + ")"
 }
 
-// failedEvent stores an event that waits for a retry.
+// failedEvent stores an event that has failed once a minute, and waits for a retry.
 func (f *fixture) failedEvent(endpoint, eventType string, failures int) {
 	f.t.Helper()
-	f.exec(`INSERT INTO webhook_deliveries (endpoint_id, event_id, type, failures, tries) VALUES ($1, gen_random_uuid(), $2, $3, $4)`,
+	f.exec(`
+		INSERT INTO webhook_deliveries (endpoint_id, event_id, type, failures, tries, due_since)
+		VALUES ($1, gen_random_uuid(), $2, $3, $4, now() - make_interval(mins => $3))`,
 		endpoint, eventType, failures, refusedTry)
 }
 

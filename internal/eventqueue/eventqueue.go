@@ -5,6 +5,7 @@
 package eventqueue
 
 import (
+	"strconv"
 	"time"
 	"uuid"
 
@@ -37,11 +38,21 @@ func New(endpoint, from, condition string) string {
 // Ready is [New] without the leased events.
 func Ready(endpoint, from string) string { return New(endpoint, from, `d.next_at <= now()`) }
 
-// Retries returns the rest of a query for an endpoint's due retries d, from a position on.
-func Retries(endpoint, from string) string {
+// Retries returns the rest of a query for an endpoint's due retries d, from a position on. It selects either those that follow a
+// webhook's timeout, or all others.
+func Retries(endpoint, from string, timedOut bool) string {
 	return ` FROM webhook_deliveries AS d
-		WHERE d.endpoint_id = ` + endpoint + ` AND d.ended_at IS NULL AND d.failures > 0 AND d.next_at BETWEEN ` + from + ` AND now()
+		WHERE d.endpoint_id = ` + endpoint + ` AND d.ended_at IS NULL AND d.failures > 0 AND d.timed_out = ` + strconv.FormatBool(timedOut) + `
+			AND d.next_at BETWEEN ` + from + ` AND now()
 		ORDER BY d.next_at `
+}
+
+// FirstRetry returns SQL for the time of the oldest due retry of a row of [Endpoints], or NULL.
+func FirstRetry() string {
+	first := func(timedOut bool) string {
+		return `(SELECT d.next_at` + Retries("e.endpoint_id", "start.retries", timedOut) + `LIMIT 1)`
+	}
+	return `least(` + first(false) + `, ` + first(true) + `)`
 }
 
 // Starts returns the positions of an endpoint's new events, and of its retries.
@@ -75,7 +86,7 @@ var Queue = position.Queue[Lane]{
 		batch.Queue(`
 			SELECT e.endpoint_id,
 				(SELECT d.due_since`+New("e.endpoint_id", "start.fresh", "true")+`LIMIT 1),
-				(SELECT d.next_at`+Retries("e.endpoint_id", "start.retries")+`LIMIT 1)
+				`+FirstRetry()+`
 			FROM `+endpoints, args...,
 		).Query(func(rows pgx.Rows) error {
 			var id uuid.UUID

@@ -103,7 +103,7 @@ func Requeue(ctx context.Context, runner txn.Runner, client *river.Client[pgx.Tx
 			FROM `+endpoints+`
 			WHERE CASE WHEN e.disabled_at IS NULL AND (e.rests_until IS NULL OR e.rests_until <= now()) THEN coalesce(
 				(SELECT true`+eventqueue.Ready("e.endpoint_id", "start.fresh")+`LIMIT 1),
-				(SELECT true`+eventqueue.Retries("e.endpoint_id", "start.retries")+`LIMIT 1)
+				`+eventqueue.FirstRetry()+` IS NOT NULL
 			) END`, args...)
 		if err != nil {
 			return err

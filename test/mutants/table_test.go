@@ -873,7 +873,7 @@ var table = []mutant{
 	},
 	{
 		"a probe takes the oldest event", "webhook/health.go",
-		one(`return h.fresh.allowance <= 0 || now.Before(h.recoversUntil)`, `return now.Before(h.recoversUntil)`),
+		one(`return h.fresh().allowance <= 0 || now.Before(h.recoversUntil)`, `return now.Before(h.recoversUntil)`),
 		"./webhook", "TestOtherEventsArriveWithinOneRest/600_get_422",
 		"a few refused events would block all others",
 	},
@@ -891,13 +891,13 @@ var table = []mutant{
 	},
 	{
 		"a request that hangs keeps its place", "webhook/health.go",
-		one(`if open++; !h.straggles(t, now) {`, `if open++; !h.straggles(t, now) || true {`),
+		one(`++; !h.straggles(t, now) {`, `++; !h.straggles(t, now) || true {`),
 		"./webhook", "TestAReceiverGetsAllThatItAcceptsAndNoFloodWhileItIsDown",
 		"a few such events would delay all others",
 	},
 	{
 		"retries wait for the new events", "webhook/courier.go",
-		one(`wanted{oldest: fresh, retries: retries}`, `wanted{oldest: fresh, retries: min(retries, max(fresh-16, 0))}`),
+		one(`w := wanted{places: free}`, `w := wanted{places: [lanes]int{free[newEvents], min(free[retries], max(free[newEvents]-16, 0))}}`),
 		"./webhook", "TestAFailedEventIsRetriedDuringALongBacklog",
 		"they would wait as long as the backlog lasts",
 	},

@@ -44,7 +44,7 @@ func TestWebhooksCommands(t *testing.T) {
 	for _, step := range []struct{ sql, state string }{
 		{`INSERT INTO webhook_deliveries (endpoint_id, event_id, type, failures)
 			SELECT endpoint_id, gen_random_uuid(), 'label.voided', 1 FROM webhook_endpoints`, "enabled"},
-		{`UPDATE webhook_deliveries SET failures = 5`, "fails for some events"},
+		{`UPDATE webhook_deliveries SET due_since = now() - interval '4 minutes', timed_out = true`, "fails for some events"},
 		{`UPDATE webhook_endpoints SET failures = 2`, "fails (2 in a row)"},
 		{`UPDATE webhook_endpoints SET disabled_at = '2026-03-01T02:00:00Z'`, "disabled 2026-03-01T02:00:00Z"},
 		{`UPDATE webhook_endpoints SET gone = true`, "disabled 2026-03-01T02:00:00Z by a 410 response"},

@@ -19,3 +19,6 @@ BEGIN
         EXECUTE 'GRANT SELECT (gone), UPDATE (gone) ON webhook_endpoints TO ' || name;
     END LOOP;
 END $$;
+
+-- timed_out is true if a webhook's last attempt got no response in time. leased is true while next_at is the end of a worker's lease.
+ALTER TABLE webhook_deliveries ADD COLUMN timed_out boolean NOT NULL DEFAULT false, ADD COLUMN leased boolean NOT NULL DEFAULT false;
