@@ -43,7 +43,7 @@ func TestAReceiverGetsAllThatItAcceptsAndNoFloodWhileItIsDown(t *testing.T) {
 	for seed := range uint64(*receivers) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		rate, workers := oneOf(random, 1, 10, 10, 10, 40, 400), oneOf(random, 1, 1, 3)
-		latency := oneOf[time.Duration](random, 5, 50, 300) * time.Millisecond
+		latency := time.Duration(oneOf(random, 5, 50, 300)) * time.Millisecond
 		status := oneOf(random, hangs, hangs, hangs, 404, 422, 500, 429, 503)
 		outageStatus := oneOf(random, hangs, 404, 429, 500, 503)
 

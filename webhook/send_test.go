@@ -339,11 +339,11 @@ func TestTheLogOfUndeliveredEventsBeginsWithTheFailedOnes(t *testing.T) {
 	w.buy()
 	w.ring(id)
 	w.buy()
-	for undelivered, tries := range map[bool][]int{true: {1, 0}, false: {0, 1}} {
+	for undelivered, want := range map[bool][]int{true: {1, 0}, false: {0, 1}} {
 		log, err := w.endpoints.Log(t.Context(), id, undelivered, 10)
 		require.NoError(t, err)
 		require.Len(t, log, 2)
-		require.Equal(t, tries, []int{len(log[0].Tries), len(log[1].Tries)})
+		require.Equal(t, want, []int{len(log[0].Tries), len(log[1].Tries)})
 	}
 }
 

@@ -109,7 +109,7 @@ func (s *simulation) run(period time.Duration, perSecond int) {
 		if c := s.couriers[(tick+tick/20)%len(s.couriers)]; (n > 0 || tick%20 == 0) && c.wake() {
 			s.running.Go(func() { c.run(s.t.Context()) })
 		}
-		time.Sleep(100 * time.Millisecond)
+		<-time.After(100 * time.Millisecond)
 	}
 }
 
@@ -218,7 +218,7 @@ func (s *simulation) send(_ context.Context, _ endpoint, d delivery) (answer, er
 			s.mostOpen = max(s.mostOpen, s.open)
 		}
 	})
-	time.Sleep(max(took, time.Millisecond))
+	<-time.After(max(took, time.Millisecond))
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if e.open = false; took > 0 {
