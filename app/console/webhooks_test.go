@@ -56,6 +56,16 @@ func TestOverviewOpensTheFailingEndpoint(t *testing.T) {
 	require.NotContains(t, log.body, personal)
 }
 
+// An outage of a topic counts against none of its events, so the tab of failed events would be empty.
+func TestOverviewShowsTheEventsThatWaitForAFailingTopic(t *testing.T) {
+	t.Parallel()
+	v := setup(t, Settings{}).signIn(caller.Admin)
+	id, _ := v.endpoint("a")
+	v.exec(`UPDATE webhook_endpoints SET url = 'kafka:labels', failures = 3`)
+	v.failedEvent(id, "label.voided", 0)
+	v.sees(v.sees("/", "is failing").linkTo(t, "View deliveries"), "label.voided")
+}
+
 func TestEndpointThatFailsForSomeEvents(t *testing.T) {
 	t.Parallel()
 	v := setup(t, Settings{}).signIn(caller.Admin)
