@@ -83,7 +83,7 @@ func (s *Sender) record(ctx context.Context, id uuid.UUID, tries []try) error {
 		FROM `+results.As("t")+`
 		-- A constant endpoint, or a test of the state, would let the planner read the whole backlog for every batch.
 		WHERE d.endpoint_id = t.endpoint_id AND d.event_id = t.event_id AND d.ended_at IS NULL
-			-- A redelivery has reset the failures meanwhile, and must not inherit the old schedule. It follows when the lease ends.
+			-- If a redelivery has reset the failures meanwhile, a failure is ignored, so that the event is sent when its lease ends.
 			AND (d.failures >= t.failures OR t.state = 'delivered')`,
 		append([]any{replan}, results.Args()...)...)
 	if err != nil {
