@@ -30,8 +30,9 @@ type purchaseRequest struct {
 	Priority     strictjson.Keyword `json:"priority"`
 	Metadata     wireMetadata       `json:"metadata"`
 
-	// FirstSentAt describes the request and not the label, so it is not part of the fingerprint.
-	FirstSentAt time.Time `json:"first_sent_at"`
+	// These describe the request and not the label, so they are not part of the fingerprint.
+	FirstSentAt  time.Time `json:"first_sent_at"`
+	ValidateOnly bool      `json:"validate_only"`
 }
 
 // These defaults are part of the contract and of the fingerprint, so they never change.

@@ -2,12 +2,9 @@ package order
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
-	"strings"
 
-	"waybill/carrier/catalog"
 	"waybill/outbox/accept"
 	"waybill/outbox/machine"
 	"waybill/outbox/problem"
@@ -45,63 +42,6 @@ func (s *Service) Submit(ctx context.Context, r Request) (Result, error) {
 // an oversized body under a known key is reported as a reuse of that key.
 func (s *Service) Refuse(ctx context.Context, r Request, cause error) (Result, error) {
 	return s.replayOrRefuse(ctx, r, nil, cause)
-}
-
-// fingerprints identify an order's body. isReal is its [accept.Submission.Real].
-type fingerprints struct {
-	stored [sha256.Size]byte
-	others accept.Equivalents
-	isReal bool
-}
-
-// prepare decodes and validates an order for the accounts in view. With an error it still returns the fingerprints if
-// the body may have been valid under earlier rules.
-func (s *Service) prepare(r Request, view *catalog.Catalog, under rules) (_ accept.Submission, known *fingerprints, _ error) {
-	var wire labelRequest
-	found, err := decoder.Decode(r.Body, &wire)
-	if err != nil {
-		return accept.Submission{}, nil, err
-	}
-	own := wire.choices(s.Carriers.DefaultCarrier)[0].Carrier
-	hashes := fingerprints{wire.storedFingerprint(s.Carriers), spellings{&wire}, !s.Carriers.IsTestAmongReal(own)}
-	s = s.with(view) // Only now, because the fingerprint must not depend on the caller's access.
-	if len(found) == 0 {
-		known = &hashes
-		if err := s.checkDeclared(&wire); err != nil {
-			return accept.Submission{}, known, err
-		}
-	}
-	now := s.Now()
-	wire.checkFirstSent(&found, now)
-	if under.lapsed {
-		now = wire.lastValidAt(now)
-	}
-	wire.check(&found, s.Carriers.DefaultShipFrom)
-	routed := s.route(&found, &wire, now, under)
-	buyBy := s.deadline(&found, &wire, routed.account, now)
-	priority := wire.priority(&found, r.Awaited)
-	if len(found) > 0 {
-		return accept.Submission{}, known, found.Err()
-	}
-	return accept.Submission{
-		CallerID:    r.CallerID,
-		Key:         r.Key,
-		Fingerprint: hashes.stored,
-		Equivalents: hashes.others,
-		RequestID:   r.RequestID,
-		Parcel:      wire.parcel(),
-		Carrier:     routed.first.Carrier,
-		Real:        hashes.isReal,
-		Shipment:    routed.first.Shipment,
-		Normalized:  query.FieldList(strings.Join(routed.normalized, " ")),
-
-		VoidPrevious: value(wire.VoidPrevious),
-		BuyBy:        buyBy,
-		Fallbacks:    routed.fallbacks,
-		Priority:     priority,
-		Metadata:     query.NewMetadata(wire.Metadata),
-		FirstSentAt:  wire.FirstSentAt,
-	}, known, nil
 }
 
 // checkVersion refuses a reprint unless the caller's previous version has finished or is cancelled.

@@ -61,6 +61,10 @@ type Submission struct {
 	// FirstSentAt is when the caller first sent this order, or zero if it does not say. It is not part of the
 	// fingerprint, but must be the same in every retry. During a recovery, it can show that the order is new.
 	FirstSentAt time.Time
+
+	// Cancelled stores the order as cancelled by its caller, even if its shop's order is stopped. The order is never bought, but
+	// a recovery looks for its lost label and voids it.
+	Cancelled bool
 }
 
 // Equivalents recognises the fingerprints of an order that can be spelled in several ways. It is asked only about a
