@@ -5,6 +5,7 @@ import (
 	"encoding/json/jsontext"
 	"fmt"
 	"runtime/debug"
+	"strings"
 
 	"golang.org/x/sync/errgroup"
 
@@ -17,8 +18,12 @@ const batchConcurrency = 100
 
 // Item is one order of a batch. It ends with either a Result or an Err.
 type Item struct {
-	Key    string
-	Body   []byte
+	Key  string
+	Body []byte
+
+	// ValidateOnly is true if the whole batch is only checked.
+	ValidateOnly bool
+
 	Result Result
 	Err    error
 }
@@ -26,13 +31,17 @@ type Item struct {
 // DecodeBatch splits a batch into at least one item, without decoding the orders. An item with an
 // invalid envelope has its Err set.
 func DecodeBatch(body []byte) ([]*Item, error) {
-	fields, err := strictjson.Envelope(body, "orders")
+	fields, err := strictjson.Envelope(body, "orders", "validate_only")
 	if err != nil {
 		return nil, err
 	}
+	validateOnly := fields["validate_only"]
+	if validateOnly != nil && !strings.ContainsRune("tfn", rune(validateOnly.Kind())) {
+		return nil, strictjson.Invalid("/validate_only", "must be true or false")
+	}
 	var items []*Item
 	for _, element := range strictjson.SplitArray(fields["orders"], MaxBatchOrders) {
-		item := new(Item)
+		item := &Item{ValidateOnly: validateOnly.Kind() == 't'}
 		item.Err = item.decode(element)
 		items = append(items, item)
 	}
@@ -77,32 +86,44 @@ func (i *Item) SetBody(body []byte) error {
 	return nil
 }
 
-// SubmitBatch concurrently submits the items that have no Err. Items that share a key run in
+// SubmitBatch concurrently submits or checks the items that have no Err. Items that share a key run in
 // sequence, so the first wins.
 func (s *Service) SubmitBatch(ctx context.Context, callerID, requestID string, items []*Item) {
-	submit := func(item *Item) {
+	checked := make([]*vetted, len(items))
+	submit := func(i int) {
+		item := items[i]
 		defer func() { // The transport cannot recover a panic in these goroutines.
 			if p := recover(); p != nil {
 				item.Err = fmt.Errorf("panic: %v\n%s", p, debug.Stack())
 			}
 		}()
-		item.Result, item.Err = s.Submit(ctx, Request{CallerID: callerID, RequestID: requestID, Key: item.Key, Body: item.Body})
+		if r := (Request{CallerID: callerID, RequestID: requestID, Key: item.Key, Body: item.Body}); item.ValidateOnly {
+			checked[i] = s.vet(ctx, r)
+		} else {
+			item.Result, item.Err = s.Submit(ctx, r)
+		}
 	}
-	byKey := make(map[string][]*Item, len(items))
-	for _, item := range items {
+	byKey := make(map[string][]int, len(items))
+	for i, item := range items {
 		if item.Err == nil {
-			byKey[item.Key] = append(byKey[item.Key], item)
+			byKey[item.Key] = append(byKey[item.Key], i)
 		}
 	}
 	var group errgroup.Group
 	group.SetLimit(batchConcurrency)
 	for _, sameKey := range byKey {
 		group.Go(func() error {
-			for _, item := range sameKey {
-				submit(item)
+			for _, i := range sameKey {
+				submit(i)
 			}
 			return nil
 		})
 	}
 	_ = group.Wait() // Errors are kept per item.
+	s.check(ctx, checked...)
+	for i, o := range checked {
+		if o != nil {
+			items[i].Result, items[i].Err = o.result, o.err
+		}
+	}
 }

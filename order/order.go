@@ -1,6 +1,7 @@
 // Package order owns the operations on orders, their labels and the accounts that buy them, for every interface.
 //
-// [Service.Submit] stores one order. [DecodeBatch] and [Service.SubmitBatch] store many.
+// [Service.Submit] stores one order. [DecodeBatch] and [Service.SubmitBatch] store many. Both can instead check them.
+// [Service.ShopOrder] reads a shop's whole order, and [Service.SetStop] stops it.
 // [Service.DecodeQuote] and [Service.Quote] price a shipment. [Service.Stored] reads an order back.
 // [DecodePatch] and [DecodeHold] read changes to a label. Bodies are JSON, and errors meant for the caller are of type [*problem.Error].
 //

@@ -17,6 +17,9 @@ type Result struct {
 	// Parcel and Carrier are set if the order is valid under the current rules.
 	Parcel  query.Parcel
 	Carrier string
+
+	// Check is set if the order was only checked, and has passed. Of the answer, only the id of an intent that already exists is then set.
+	Check *Check
 }
 
 // Unfinished reports whether the order is stored and has no result yet.
@@ -24,8 +27,11 @@ func (r Result) Unfinished() bool {
 	return r.Kind == accept.Accepted || r.Kind == accept.InProgress || r.Kind == accept.Doubtful
 }
 
-// Err returns the problem to report, or nil if the order was accepted or has a saved response.
+// Err returns the problem to report, or nil if the order was accepted, has a saved response or has passed its check.
 func (r Result) Err() error {
+	if r.Check != nil {
+		return nil
+	}
 	var refused *problem.Error
 	switch r.Kind {
 	case accept.Accepted, accept.Final:
@@ -62,8 +68,13 @@ func (r Result) Err() error {
 			"This order, parcel and version have a test label, which must not be shipped. "+
 				"For a real label, send the next label_version with a new key, and without void_previous.")
 		refused.Document.Reason = "test_label"
+	case accept.Stopped:
+		refused = errStopped()
 	default:
 		return fmt.Errorf("no answer for %q", r.Kind)
+	}
+	if r.SameBatch {
+		refused.Document.Detail = "Another order in this batch has the same key or parcel, with other values. Only one of them can be bought."
 	}
 	refused.Document.Reason = cmp.Or(refused.Document.Reason, r.Waiting.Reason)
 	refused.Document.CarrierCode, refused.Document.CarrierMessage = r.Waiting.CarrierCode, r.Waiting.CarrierMessage
@@ -71,4 +82,8 @@ func (r Result) Err() error {
 		refused.Document.IntentID = r.IntentID.String()
 	}
 	return refused
+}
+
+func errStopped() *problem.Error {
+	return problem.Refuse(problem.OrderStopped, "This order is stopped, and accepts only returns. Nothing was stored. To ship the parcel, resume the order first.")
 }

@@ -6,85 +6,80 @@ import (
 	"fmt"
 
 	"waybill/outbox/accept"
-	"waybill/outbox/machine"
 	"waybill/outbox/problem"
-	"waybill/outbox/query"
 )
 
-// Submit validates and stores an order, or finds the earlier order with the same key.
+// Submit validates and stores an order, or finds the earlier order with the same key. It only checks an order that has validate_only.
 func (s *Service) Submit(ctx context.Context, r Request) (Result, error) {
-	submission, known, err := s.prepare(r, s.Carriers.For(r.CallerID), rules{})
-	if err == nil {
-		var readErr error
-		if err, readErr = s.refusePadding(ctx, submission.Parcel); readErr != nil {
-			return Result{}, readErr
-		}
-	}
-	if known != nil && (err != nil || skipped(submission) > 0) {
-		submission, err = s.prepareLapsed(ctx, r, submission, err)
-	}
-	if err == nil {
-		err = s.checkVersion(ctx, submission)
-	}
-	if err != nil {
-		return s.replayOrRefuse(ctx, r, known, err)
+	o := s.vet(ctx, r)
+	switch {
+	case value(o.known).validateOnly:
+		s.check(ctx, o)
+		return o.result, o.err
+	case o.err != nil:
+		return s.replayOrRefuse(ctx, r, o.known, o.err)
 	}
 	started := s.Now()
-	answer, err := s.Outbox.Orders.Accept(ctx, submission)
+	answer, err := s.Outbox.Orders.Accept(ctx, o.Submission)
+	if err == nil && answer.Kind == accept.Stopped {
+		answer, err = s.acceptIfLost(ctx, o.Submission)
+	}
 	if err != nil {
 		return Result{}, fmt.Errorf("accepting: %w", err)
 	}
 	s.AcceptSeconds.Observe(s.Now().Sub(started).Seconds())
-	return Result{answer, submission.Parcel, s.Carriers.Name(submission.Carrier)}, nil
+	return s.resultOf(answer, o.Submission), nil
+}
+
+// vetted is an order that has been through every test except its insertion.
+type vetted struct {
+	accept.Submission
+
+	request Request
+	known   *fingerprints
+
+	// err is the order's refusal, or the error that kept it from being tested. A check also sets result.
+	err    error
+	result Result
+}
+
+func (s *Service) vet(ctx context.Context, r Request) *vetted {
+	o := &vetted{request: r}
+	o.Submission, o.known, o.err = s.prepare(r, s.Carriers.For(r.CallerID), rules{})
+	if o.err == nil {
+		var readErr error
+		if o.err, readErr = s.refusePadding(ctx, o.Parcel); readErr != nil {
+			o.err = readErr
+			return o
+		}
+	}
+	if o.known != nil && (o.err != nil || skipped(o.Submission) > 0) {
+		o.Submission, o.err = s.prepareLapsed(ctx, r, o.Submission, o.err)
+	}
+	if o.err == nil {
+		o.err = s.checkVersion(ctx, o.Submission)
+	}
+	return o
+}
+
+func (s *Service) resultOf(answer accept.Answer, submission accept.Submission) Result {
+	return Result{Answer: answer, Parcel: submission.Parcel, Carrier: s.Carriers.Name(submission.Carrier)}
+}
+
+// acceptIfLost accepts, as cancelled, an order that a stop has refused but that a restore may have lost. Its label would otherwise
+// stay paid for, and might be on a box.
+func (s *Service) acceptIfLost(ctx context.Context, submission accept.Submission) (accept.Answer, error) {
+	if lost, err := s.Outbox.Orders.MayBeLost(ctx, submission); err != nil || !lost {
+		return accept.Answer{Kind: accept.Stopped}, err
+	}
+	submission.Cancelled = true
+	return s.Outbox.Orders.Accept(ctx, submission)
 }
 
 // Refuse replaces Submit when the transport could not read the body. It returns cause, except that
 // an oversized body under a known key is reported as a reuse of that key.
 func (s *Service) Refuse(ctx context.Context, r Request, cause error) (Result, error) {
 	return s.replayOrRefuse(ctx, r, nil, cause)
-}
-
-// checkVersion refuses a reprint unless the caller's previous version has finished or is cancelled.
-func (s *Service) checkVersion(ctx context.Context, submission accept.Submission) error {
-	err := s.Outbox.Orders.MayOrder(ctx, submission)
-	if !errors.Is(err, accept.ErrVersionConflict) {
-		return err
-	}
-	callerID, parcel := submission.CallerID, submission.Parcel
-	previous := parcel.LabelVersion - 1
-	filter := query.IntentFilter{Shop: parcel.Shop, Order: parcel.Order()}
-	for page, more := (query.Page{Limit: 500}), true; more; {
-		var intents []query.Intent
-		if intents, more, err = s.Outbox.Intents(ctx, callerID, filter, page); err != nil {
-			return fmt.Errorf("reading the previous version: %w", err)
-		}
-		for _, i := range intents {
-			page.After = i.ID
-			if i.Parcel.ParcelNo != parcel.ParcelNo || i.Parcel.LabelVersion != previous {
-				continue
-			}
-			switch {
-			case i.CancelRequested && !i.State.Final():
-				if err := s.Outbox.Orders.MayOrder(ctx, submission); !errors.Is(err, accept.ErrVersionConflict) {
-					return err // It was cancelled since the first check.
-				}
-				return problem.Refuse(problem.LabelVersionConflict, fmt.Sprintf(
-					"Version %d is cancelled, but its label may have been printed before a database restore. Wait for it to finish.", previous))
-			case i.State == machine.Pending:
-				return problem.Refuse(problem.LabelVersionConflict,
-					fmt.Sprintf("Version %d is still pending. Wait for it to finish, or cancel it.", previous))
-			case i.State == machine.InDoubt:
-				return problem.Refuse(problem.LabelVersionConflict,
-					fmt.Sprintf("Version %d is in doubt. Wait until it is settled, or cancel it and accept that the carrier may charge for both versions.", previous))
-			default:
-				return nil // It finished since MayOrder.
-			}
-		}
-	}
-	// The text must not reveal whether another caller has ordered the parcel.
-	return problem.Refuse(problem.LabelVersionConflict, fmt.Sprintf(
-		"You have not ordered version %d. Order it first. If that returns parcel_already_labelled without an intent_id, "+
-			"another caller owns the parcel: ask that caller or an operator.", previous))
 }
 
 // replayOrRefuse looks up the key of an invalid order before refusing it. A retry of an order accepted
@@ -95,7 +90,7 @@ func (s *Service) replayOrRefuse(ctx context.Context, r Request, known *fingerpr
 		return Result{}, cause
 	}
 	switch refused.Document.Code {
-	case problem.MalformedJSON, problem.InvalidRequest, problem.BodyTooLarge, problem.LabelVersionConflict, problem.Unavailable:
+	case problem.MalformedJSON, problem.InvalidRequest, problem.BodyTooLarge, problem.LabelVersionConflict, problem.OrderStopped, problem.Unavailable:
 	default:
 		return Result{}, cause
 	}

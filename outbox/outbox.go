@@ -41,6 +41,7 @@ import (
 	"waybill/outbox/query"
 	"waybill/outbox/revise"
 	"waybill/outbox/settle"
+	"waybill/outbox/stop"
 	"waybill/outbox/tracking"
 	"waybill/storage/document"
 	"waybill/storage/lineage"
@@ -139,6 +140,7 @@ type Outbox struct {
 	Purchases   *purchase.Service
 	Documents   *fetch.Store
 	Revisions   revise.Service
+	Stops       stop.Service
 	Unused      tracking.Report
 	Settlements settle.Service
 	Accounts    accountstate.Store
@@ -184,13 +186,14 @@ func New(ctx context.Context, db *pgxpool.Pool, cfg Config) (*Outbox, error) {
 	}
 	o.Reader = query.NewReader(db, o.scans)
 	o.Revisions = revise.NewService(o.txn, inserter, o.changes, o.Reader)
+	o.Stops = stop.Service{Txn: o.txn, Conns: o.changes, Cancel: o.Cancel}
 	o.Unused = tracking.NewReport(o.txn, inserter, o.scans, o.changes)
 	o.Accounts = accountstate.Store{DB: db}
 	o.Maintenance = maintenance.New(jobs.Requeuer{Txn: o.txn, Client: inserter, Leases: o.leases}, cfg.Metrics.maintenance, cfg.Now)
 	store, _ := cfg.Objects.(lineage.Store)
 	o.lineage = &lineage.Monitor{InTx: o.txn.InPlainTx, Witness: o.txn.Witness, Store: store, Declared: cfg.SynchronousStorage}
 	o.Orders = accept.New(ctx, accept.Config{
-		Txn: o.txn, River: inserter, Batch: o.batch("accept"), Target: cfg.AcceptWait, Metrics: cfg.Metrics.accept, Now: cfg.Now,
+		Txn: o.txn, River: inserter, Batch: o.batch("accept"), Checks: o.changes, Target: cfg.AcceptWait, Metrics: cfg.Metrics.accept, Now: cfg.Now,
 	})
 	o.Waiter = accept.NewWaiter(ctx, o.txn, o.batch("answer"), waiters.Config[accept.Answer]{DB: db, Logger: cfg.Logger, Listen: cfg.Listen, Poll: cfg.Poll})
 	o.intents = intent.NewStore(ctx, intent.Config{

@@ -86,6 +86,8 @@ var eventTitles = map[string]string{
 	"account.change":              "Changed account",
 	"manifest.create":             "Created manifest",
 	"manifest.cancel":             "Cancelled manifest",
+	"order.stop":                  "Stopped all parcels of an order",
+	"order.resume":                "Resumed a stopped order",
 	"order.erase":                 "Erased personal data",
 	"finding.note":                "Added note",
 	"finding.open":                "Reopened finding",

@@ -4,6 +4,7 @@ import (
 	"encoding/json/jsontext"
 	"net/http"
 
+	"waybill/app/apicore"
 	"waybill/order"
 	"waybill/outbox/accept"
 	"waybill/outbox/machine"
@@ -14,6 +15,9 @@ import (
 func writeResult(w http.ResponseWriter, result order.Result, replayed bool) error {
 	if err := result.Err(); err != nil {
 		return err
+	}
+	if result.Check != nil {
+		return writeJSON(w, http.StatusOK, apicore.NewCheckBody(result))
 	}
 	if result.Kind == accept.Accepted {
 		return writeAccepted(w, result)

@@ -33,6 +33,7 @@ type batchResult struct {
 	RetryAfter int            `json:"retry_after,omitzero"`
 	Label      jsontext.Value `json:"label,omitzero"`
 	Intent     jsontext.Value `json:"intent,omitzero"`
+	Check      jsontext.Value `json:"check,omitzero"`
 	Problem    jsontext.Value `json:"problem,omitzero"`
 
 	waited string // the Preference-Applied header
@@ -43,6 +44,9 @@ func (a *api) submitBatch(w http.ResponseWriter, r *request) error {
 	started := a.core.Now()
 	// This pays for the first order, and spares parsing the batch of a caller above its limit.
 	if err := a.core.AdmitOrder(r.caller.ID); err != nil {
+		return err
+	}
+	if err := refuseCheckInQuery(r); err != nil {
 		return err
 	}
 	body, err := a.readJSON(w, r, order.MaxBatchBody)
@@ -104,6 +108,8 @@ func (a *api) batchResult(r request, item *order.Item, started time.Time) batchR
 	}
 	result.RetryAfter, _ = strconv.Atoi(w.header.Get("Retry-After"))
 	switch w.status {
+	case http.StatusOK:
+		result.Check = w.body
 	case http.StatusCreated:
 		result.Label = w.body
 	case http.StatusAccepted:

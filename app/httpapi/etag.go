@@ -126,3 +126,20 @@ func optional(h http.Header) (revise.Condition, error) {
 	}
 	return m.condition(), nil
 }
+
+// writeCondition reads the condition of a change. It refuses If-None-Match, which would otherwise be ignored.
+func writeCondition(h http.Header, condition readCondition) (revise.Condition, error) {
+	if len(h.Values("If-None-Match")) > 0 {
+		return nil, problem.Refuse(problem.InvalidRequest, "If-None-Match applies to reads only. Use If-Match for a conditional update.")
+	}
+	return condition(h)
+}
+
+// preconditionFailed refuses a change to a label or an order that is at another revision. An earlier try may have made the change
+// before somebody else undid it.
+func preconditionFailed(w http.ResponseWriter, what string, revision int64) error {
+	w.Header().Set("ETag", etag(revision))
+	return problem.Refuse(problem.PreconditionFailed, fmt.Sprintf(
+		"The %[1]s is at revision %[2]s. This request changed nothing, but an earlier try of it may have, if its response was lost. "+
+			"Read the %[1]s again and retry with its ETag.", what, etag(revision)))
+}

@@ -142,6 +142,11 @@ type params struct {
 // readParameters refuses parameters that are unknown, repeated or empty. Ignoring a misspelt filter would
 // return too much.
 func readParameters(u *url.URL, known ...string) (*params, error) {
+	return readParametersWithEmpty(u, "", known...)
+}
+
+// readParametersWithEmpty is readParameters, except that one parameter may have an empty value.
+func readParametersWithEmpty(u *url.URL, mayBeEmpty string, known ...string) (*params, error) {
 	values, err := url.ParseQuery(u.RawQuery)
 	if err != nil {
 		return nil, problem.Refuse(problem.InvalidRequest, "The query string is not valid URL encoding.")
@@ -151,7 +156,7 @@ func readParameters(u *url.URL, known ...string) (*params, error) {
 		switch {
 		case !slices.Contains(known, name):
 			return nil, problem.Refuse(problem.InvalidRequest, unknownParameter(name, known))
-		case len(given) != 1 || given[0] == "":
+		case len(given) != 1 || given[0] == "" && name != mayBeEmpty:
 			return nil, problem.Refuse(problem.InvalidRequest, fmt.Sprintf("Send the query parameter %s once, with a value.", name))
 		}
 	}

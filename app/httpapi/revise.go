@@ -9,7 +9,6 @@ import (
 
 	"waybill/app/apicore"
 	"waybill/order"
-	"waybill/outbox/problem"
 	"waybill/outbox/query"
 	"waybill/outbox/revise"
 	"waybill/outbox/void"
@@ -58,10 +57,7 @@ type readCondition func(http.Header) (revise.Condition, error)
 func (a *api) change(
 	w http.ResponseWriter, r *request, id uuid.UUID, condition readCondition, read func() (revise.Change, error),
 ) error {
-	if len(r.Header.Values("If-None-Match")) > 0 {
-		return problem.Refuse(problem.InvalidRequest, "If-None-Match applies to reads only. Use If-Match for a conditional update.")
-	}
-	when, err := condition(r.Header)
+	when, err := writeCondition(r.Header, condition)
 	if err != nil {
 		return err
 	}
@@ -71,11 +67,7 @@ func (a *api) change(
 	}
 	label, err := a.core.Orders.Revise(r.audited(), query.Scope{CallerID: r.caller.ID}, id, wanted, when)
 	if errors.Is(err, revise.ErrRevised) {
-		w.Header().Set("ETag", etag(label.Revision))
-		// An earlier try may have made the change, and somebody else undone a part of it since: nobody can tell.
-		return problem.Refuse(problem.PreconditionFailed, fmt.Sprintf(
-			"The label is at revision %s. This request changed nothing, but an earlier try of it may have, if its response was lost. "+
-				"Read the label again and retry with its ETag.", etag(label.Revision)))
+		return preconditionFailed(w, "label", label.Revision)
 	}
 	if err != nil {
 		return fmt.Errorf("changing label %s: %w", id, err)

@@ -54,6 +54,8 @@ func (a *api) routes() []route {
 		{http.MethodGet, intentRoute + "/order", caller.LabelsRead, withID("intent_id", a.storedOrder), nil},
 		{http.MethodPost, intentRoute + "/settle", caller.Operator, a.limited(withID("intent_id", a.settle)), nil},
 		{http.MethodDelete, intentRoute, caller.LabelsWrite, a.limited(withID("intent_id", a.cancel)), nil},
+		{http.MethodGet, shopOrderPath, caller.LabelsRead, a.shopOrder, nil},
+		{http.MethodPut, shopOrderPath + "/stop", caller.LabelsWrite, a.limited(a.stopShopOrder), nil},
 		{http.MethodGet, "/v1/discarded-labels", caller.Operator, a.listDiscardedLabels, nil},
 		{http.MethodPut, erasuresPath, caller.Operator, a.limited(a.erase), nil},
 		{http.MethodGet, "/v1/carriers", caller.LabelsRead, a.listCarriers, nil},

@@ -4,15 +4,20 @@ import (
 	"fmt"
 	"net/http"
 	"strconv"
+	"strings"
 	"time"
 
 	"waybill/order"
 	"waybill/outbox/accept"
+	"waybill/outbox/problem"
 )
 
 // submit is POST /v1/labels: it orders one label, once, however often it is called.
 func (a *api) submit(w http.ResponseWriter, r *request) error {
 	if err := a.core.AdmitOrder(r.caller.ID); err != nil {
+		return err
+	}
+	if err := refuseCheckInQuery(r); err != nil {
 		return err
 	}
 	key, err := idempotencyKey(r.Header, "this order, e.g. label:example/918273:1:v1")
@@ -35,6 +40,14 @@ func (a *api) submit(w http.ResponseWriter, r *request) error {
 		return err
 	}
 	return a.respond(w, r, result)
+}
+
+// refuseCheckInQuery refuses validate_only, in any spelling, as a query parameter. Orders ignore their query, so the label would be bought.
+func refuseCheckInQuery(r *request) error {
+	if strings.Contains(strings.ToLower(r.URL.RawQuery), "validate") {
+		return problem.Refuse(problem.InvalidRequest, `Send "validate_only": true in the body, and not in the query. Nothing was stored.`)
+	}
+	return nil
 }
 
 // respond waits for an unfinished order if the client asked to, then writes the response.

@@ -93,6 +93,7 @@ func (w *worker) housekeeping(ctx context.Context) *sync.WaitGroup {
 	start("ring for events", pace{every: requeueEvery, class: connlimit.Short}, o.Maintenance.RequeueEvents)
 	every("sweep events", sweepEvery, s.Sweep)
 	start("gauge events", pace{every: gaugeEvery, rows: dead}, s.Gauge)
+	every("sweep stops", time.Hour, drain(o.Stops.Sweep))
 	every("sweep statistics", time.Hour, o.Maintenance.SweepStats)
 	start("prove storage ownership", pace{every: objectstore.MaintainEvery, class: connlimit.Short, backoff: storageBackoff}, w.stores.Maintain)
 	every("gauge deletions", 30*time.Second, w.stores.Gauge)

@@ -113,7 +113,7 @@ func (s *Service) insert(ctx context.Context, tx pgx.Tx, orders []order) ([]Answ
 	if err := fault.Point(ctx, "accept", "keys_taken"); err != nil {
 		return nil, err
 	}
-	accepted, err := insertIntents(ctx, tx, keyed)
+	accepted, stopped, err := insertIntents(ctx, tx, keyed)
 	if err != nil {
 		return nil, err
 	}
@@ -126,12 +126,15 @@ func (s *Service) insert(ctx context.Context, tx pgx.Tx, orders []order) ([]Answ
 	if err := insertSkipped(ctx, tx, keyed, accepted); err != nil {
 		return nil, err
 	}
+	if err := recordCancellations(ctx, tx, keyed, accepted); err != nil {
+		return nil, err
+	}
 	if err := deleteUnusedKeys(ctx, tx, keyed, accepted); err != nil {
 		return nil, err
 	}
 	purchases := make([]river.InsertManyParams, 0, len(accepted))
 	for i := range keyed {
-		if o := &keyed[i]; accepted[o.intentID] {
+		if o := &keyed[i]; accepted[o.intentID] && !o.rolledBack {
 			purchases = append(purchases, river.InsertManyParams{
 				Args:       jobs.BuyLabel{IntentID: o.intentID, Carrier: o.Carrier},
 				InsertOpts: &river.InsertOpts{Priority: int(o.class())},
@@ -144,12 +147,12 @@ func (s *Service) insert(ctx context.Context, tx pgx.Tx, orders []order) ([]Answ
 	if err := fault.Point(ctx, "accept", "jobs_inserted"); err != nil {
 		return nil, err
 	}
-	return s.answerAll(ctx, tx, orders, accepted)
+	return s.answerAll(ctx, tx, orders, accepted, stopped)
 }
 
 // answerAll returns an answer for each order. For one that was not accepted, it reads the intent that has the
 // order's key or parcel.
-func (s *Service) answerAll(ctx context.Context, tx pgx.Tx, orders []order, accepted map[uuid.UUID]bool) ([]Answer, error) {
+func (s *Service) answerAll(ctx context.Context, tx pgx.Tx, orders []order, accepted, stopped map[uuid.UUID]bool) ([]Answer, error) {
 	answers := make([]Answer, len(orders))
 	var refused []int
 	var queries []statusQuery
@@ -168,6 +171,8 @@ func (s *Service) answerAll(ctx context.Context, tx pgx.Tx, orders []order, acce
 	var free []int
 	for n, i := range refused {
 		switch existing := statuses[n]; {
+		case existing == nil && stopped[orders[i].intentID]:
+			answers[i] = Answer{Kind: Stopped}
 		case existing == nil:
 			free = append(free, i)
 		case existing.IntentID == orders[i].intentID: // An earlier try of this transaction has committed.

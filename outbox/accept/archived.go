@@ -2,12 +2,10 @@ package accept
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"uuid"
 
 	"github.com/jackc/pgx/v5"
-	"github.com/jackc/pgx/v5/pgconn"
 
 	"waybill/outbox/internal/intent"
 	"waybill/outbox/internal/txn"
@@ -46,14 +44,12 @@ func readArchived(ctx context.Context, tx pgx.Tx, queries []statusQuery, found [
 	return nil
 }
 
-// archivedMeanwhile reports whether a batch failed because the original of one of its orders was archived during the insert.
-func archivedMeanwhile(err error) bool {
-	refused, ok := errors.AsType[*pgconn.PgError](err)
-	return ok && refused.ConstraintName == "label_intents_not_archived"
-}
-
-// readFromArchive returns the result of a submission that matches an archived intent.
-func (s *Service) readFromArchive(ctx context.Context, m archivedMatch, sub Submission) (Answer, error) {
+// resolveArchived reads the result of a submission that matches an archived intent. It returns any other answer unchanged.
+func (s *Service) resolveArchived(ctx context.Context, a Answer, sub Submission) (Answer, error) {
+	m := a.archived
+	if m.intentID == uuid.Nil() {
+		return a, nil
+	}
 	ctx, cancel := context.WithTimeout(ctx, txn.Timeout)
 	defer cancel()
 	view, _, err := archive.View(ctx, s.cfg.Txn.DB, `a.intent_id = $1`, m.intentID)

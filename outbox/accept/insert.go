@@ -15,7 +15,10 @@ import (
 	"waybill/internal/columns"
 	"waybill/outbox/internal/intent"
 	"waybill/outbox/internal/txn"
+	"waybill/outbox/machine"
 	"waybill/outbox/query"
+	"waybill/outbox/stop"
+	"waybill/storage/audit"
 )
 
 // insertKeys inserts the idempotency keys that are free. It returns the first order of each, sorted by key and with its
@@ -50,11 +53,10 @@ func insertKeys(ctx context.Context, tx pgx.Tx, orders []order) ([]order, error)
 	return slices.DeleteFunc(orders, func(o order) bool { return !inserted[o.key()] }), nil
 }
 
-// insertIntents inserts the intents whose parcel is free, and returns their ids.
-func insertIntents(ctx context.Context, tx pgx.Tx, orders []order) (map[uuid.UUID]bool, error) {
-	accepted := make(map[uuid.UUID]bool, len(orders))
+// insertIntents inserts the intents whose parcel is free, and returns their ids. It also returns the ids that a stop has refused.
+func insertIntents(ctx context.Context, tx pgx.Tx, orders []order) (accepted, stopped map[uuid.UUID]bool, err error) {
 	if len(orders) == 0 {
-		return accepted, nil
+		return nil, nil, nil
 	}
 	t := columns.Unnest(orders,
 		columns.Of("intent_id", "uuid", func(o *order) uuid.UUID { return o.intentID }),
@@ -78,25 +80,67 @@ func insertIntents(ctx context.Context, tx pgx.Tx, orders []order) (map[uuid.UUI
 		columns.Of("choices", "text[]::json", func(o *order) *string { return columns.NullIfZero(o.choices) }),
 		columns.Of("trace_parent", "text", func(o *order) *string { return columns.NullIfZero(o.traceParent) }),
 		columns.Of("priority", "smallint", func(o *order) int16 { return int16(o.class()) }),
+		columns.Of("cancelled_by", "text", func(o *order) *string { return o.canceller() }),
 		columns.Of("pieces", "smallint", func(o *order) int { return o.Shipment.PieceCount() }))
 	rows, _ := tx.Query(ctx, `
-		INSERT INTO label_intents (`+t.Names()+`, request_format)
-		SELECT *, `+t.Param(int16(carrier.CurrentRequestFormat))+`::smallint FROM `+t.As("t")+`
-		WHERE NOT EXISTS (SELECT FROM archived_duplicates(caller_id, idem_key, order_id, order_text, shop, parcel_no, label_version) OFFSET 0)
-		-- The trigger label_intents_overlap takes its locks in this order, exclusive ones first.
-		ORDER BY CASE WHEN parcel_no > 1 OR label_version > 1 OR pieces > 1 THEN parcel_lock(order_id, order_text) END,
-			pieces DESC, reference COLLATE "C"
-		-- Another key has the parcel, or this key had an intent before it was purged.
-		ON CONFLICT DO NOTHING
-		RETURNING intent_id`, t.Args()...)
-	ids, err := pgx.CollectRows(rows, pgx.RowTo[uuid.UUID])
-	if err != nil {
-		return nil, fmt.Errorf("inserting %d intents: %w", len(orders), err)
+		WITH t AS (
+			SELECT *, `+refusedByStop+` AS stopped FROM `+t.As("t")+`
+		), inserted AS (
+			INSERT INTO label_intents (`+t.Names()+`, request_format)
+			SELECT `+t.Names()+`, `+t.Param(int16(carrier.CurrentRequestFormat))+`::smallint FROM t
+			WHERE NOT stopped
+				AND NOT EXISTS (SELECT FROM archived_duplicates(caller_id, idem_key, order_id, order_text, shop, parcel_no, label_version) OFFSET 0)
+			-- The trigger label_intents_overlap takes its locks in this order, exclusive ones first.
+			ORDER BY CASE WHEN parcel_no > 1 OR label_version > 1 OR pieces > 1 THEN parcel_lock(order_id, order_text) END,
+				pieces DESC, reference COLLATE "C", intent_id
+			-- Another key has the parcel, or this key had an intent before it was purged.
+			ON CONFLICT DO NOTHING
+			RETURNING intent_id
+		)
+		SELECT intent_id, true FROM inserted UNION ALL SELECT intent_id, false FROM t WHERE stopped`, t.Args()...)
+	accepted, stopped = make(map[uuid.UUID]bool, len(orders)), map[uuid.UUID]bool{}
+	var id uuid.UUID
+	var inserted bool
+	if _, err := pgx.ForEachRow(rows, []any{&id, &inserted}, func() error {
+		if inserted {
+			accepted[id] = true
+		} else {
+			stopped[id] = true
+		}
+		return nil
+	}); err != nil {
+		return nil, nil, fmt.Errorf("inserting %d intents: %w", len(orders), err)
 	}
-	for _, id := range ids {
-		accepted[id] = true
+	return accepted, stopped, nil
+}
+
+var refusedByStop = stop.RefusesSQL("t")
+
+// canceller returns the actor who has cancelled a new order, or nil.
+func (o *order) canceller() *string {
+	if o.Cancelled {
+		return &o.CallerID
 	}
-	return accepted, nil
+	return nil
+}
+
+// recordCancellations completes the cancellation of the orders that were accepted as cancelled.
+func recordCancellations(ctx context.Context, tx pgx.Tx, keyed []order, accepted map[uuid.UUID]bool) error {
+	for i := range keyed {
+		o := &keyed[i]
+		if !o.Cancelled || !accepted[o.intentID] {
+			continue
+		}
+		_, err := tx.Exec(ctx, `
+			UPDATE idempotency_keys AS k SET cancelled = true WHERE `+bykey.Match("k.caller_id", "$1")+` AND k.idem_key = $2`, o.CallerID, o.Key)
+		if err == nil {
+			err = intent.RecordCancellation(audit.WithActor(ctx, o.CallerID), tx, o.intentID, o.CallerID, string(machine.Withdrawn))
+		}
+		if err != nil {
+			return fmt.Errorf("cancelling label intent %s: %w", o.intentID, err)
+		}
+	}
+	return nil
 }
 
 // insertMetadata stores the metadata of the accepted orders. A batch without any sends no statement.

@@ -27,6 +27,7 @@ const (
 	KeyReused      AnswerKind = "key_reused"      // Its key was used with another body.
 	ParcelLabelled AnswerKind = "parcel_labelled" // Its parcel was ordered under another key.
 	TestLabel      AnswerKind = "test_label"      // It is a real order, but its key or parcel has a test label.
+	Stopped        AnswerKind = "stopped"         // It is new, and its shop's order is stopped.
 	NoSuchKey      AnswerKind = "no_such_key"     // Lookup has not found the key.
 )
 
@@ -52,6 +53,9 @@ type Answer struct {
 
 	// OtherShipment is true for ParcelLabelled if the two orders share a parcel, but are not the same pieces.
 	OtherShipment bool
+
+	// SameBatch is true if [Service.Check] has matched another of its submissions, and not a stored intent.
+	SameBatch bool
 
 	// Hold is the state of the carrier account while it keeps the unfinished intent waiting, or empty.
 	Hold accountstate.State
@@ -96,10 +100,8 @@ func (s *Service) Lookup(ctx context.Context, sub Submission) (Answer, error) {
 // finish reads the result from the archive if it is there, and counts it. It runs outside the batch, so that a slow
 // archive delays no new order.
 func (s *Service) finish(ctx context.Context, a Answer, sub Submission) (_ Answer, err error) {
-	if a.archived.intentID != uuid.Nil() {
-		if a, err = s.readFromArchive(ctx, a.archived, sub); err != nil {
-			return Answer{}, err
-		}
+	if a, err = s.resolveArchived(ctx, a, sub); err != nil {
+		return Answer{}, err
 	}
 	s.cfg.Metrics.count(a)
 	a.lateReuse = false // The response is the same whether or not the key was purged.

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/jackc/pgx/v5"
+	"github.com/jackc/pgx/v5/pgconn"
 	"github.com/riverqueue/river"
 
 	"waybill/internal/groupcommit"
@@ -28,6 +29,9 @@ type Config struct {
 	Txn   txn.Runner
 	River *river.Client[pgx.Tx]
 	Batch groupcommit.Config
+
+	// Checks limits the connections of [Service.Check].
+	Checks *admission.ConnLimiter
 
 	// Target is how long a submission should wait for its commit. One that would wait longer is refused.
 	Target time.Duration
@@ -62,7 +66,7 @@ func New(ctx context.Context, cfg Config) *Service {
 // flush commits a batch, reports its duration to admission control, and frees its places there.
 func (s *Service) flush(ctx context.Context, orders []order) ([]Answer, error) {
 	answers, err := s.commit(ctx, orders)
-	if archivedMeanwhile(err) {
+	if changedMeanwhile(err) {
 		answers, err = s.commit(ctx, orders)
 	}
 	s.Admission.Flushed(len(orders), orders[0].admitted)
@@ -76,6 +80,13 @@ func (s *Service) flush(ctx context.Context, orders []order) ([]Answer, error) {
 		s.Admission.Leave(orders[i].CallerID)
 	}
 	return answers, err
+}
+
+// changedMeanwhile reports whether a batch failed because, during its insert, one of its orders was stopped or the original of one
+// was archived. The next try sees that change.
+func changedMeanwhile(err error) bool {
+	refused, ok := errors.AsType[*pgconn.PgError](err)
+	return ok && (refused.ConstraintName == "label_intents_not_archived" || refused.ConstraintName == "label_intents_not_stopped")
 }
 
 // MayBeLost reports whether a recovery would concern the submission, were it accepted now.

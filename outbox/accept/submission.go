@@ -130,6 +130,9 @@ type order struct {
 
 	reference, traceParent string
 	admitted               time.Time
+
+	// rolledBack is true if the order is only checked, and so needs no job.
+	rolledBack bool
 }
 
 func newOrder(s Submission, admitted time.Time) (order, error) {

@@ -30,6 +30,7 @@ const (
 	DocumentExpired       Code = "document_expired"
 	DocumentMissing       Code = "document_missing"
 	OrderUnresolved       Code = "order_unresolved"
+	OrderStopped          Code = "order_stopped"
 	LabelArchived         Code = "label_archived"
 	LabelsNotPrintable    Code = "labels_not_printable"
 	ManifestBlocked       Code = "manifest_blocked"
@@ -71,6 +72,7 @@ var kinds = map[Code]kind{
 	DocumentExpired:       {http.StatusGone, "The document has been deleted"},
 	DocumentMissing:       {http.StatusInternalServerError, "The document is missing from object storage"},
 	OrderUnresolved:       {http.StatusConflict, "The order has an unfinished purchase or void"},
+	OrderStopped:          {http.StatusConflict, "The shop's order is stopped"},
 	LabelArchived:         {http.StatusConflict, "The label is archived"},
 	LabelsNotPrintable:    {http.StatusConflict, "Some labels cannot be printed"},
 	ManifestBlocked:       {http.StatusConflict, "The account cannot be closed as requested"},

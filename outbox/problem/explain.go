@@ -98,6 +98,10 @@ var explanations = map[Code]Explanation{
 		"An operator tried to erase an order while one of its purchases or voids was unfinished. Nothing was erased.",
 		"Repeat the erasure after `Retry-After` seconds. If the order keeps waiting, cancel or settle it.",
 	},
+	OrderStopped: {
+		"Your caller has stopped this shop's order, so Waybill refuses its new parcels and versions, except returns. Nothing was stored.",
+		"Do not ship the parcel. If it should ship after all, resume the order at `/v1/shop-order/stop`, and send this request again with the same key.",
+	},
 	LabelArchived: {
 		"The label is old and has been archived. An archived label cannot be changed or voided.",
 		"Do not retry, because this response is final. You can still read the label.",
@@ -113,8 +117,8 @@ var explanations = map[Code]Explanation{
 		"Unless the response has `Retry-After`, fix the cause that `detail` names. Then send the request again. The idempotency key is still unused.",
 	},
 	PreconditionFailed: {
-		"The label has changed since you read it, so its revision no longer matches `If-Match`. This request changed nothing.",
-		"Read the label again. If your change is still needed, send it with the new `ETag` in `If-Match`.",
+		"The label, or the stop of a shop's order, has changed since you read it, so its revision no longer matches `If-Match`. This request changed nothing.",
+		"Read the label or the order again. If your change is still needed, send it with the new `ETag` in `If-Match`.",
 	},
 	BodyTooLarge: {
 		"The body is larger than 64 KiB, or than 4 MiB for a batch of orders.",

@@ -67,6 +67,9 @@ type Intent struct {
 
 	// CancelledBy is "caller" or "operator" if the order is cancelled. Unlike CancelRequested, it also covers a finished order.
 	CancelledBy string
+
+	// Return is true for the order of a return label. Only [Reader.Versions] sets it.
+	Return bool
 }
 
 // FieldList is a space-separated list of JSON pointers.

@@ -181,7 +181,7 @@ func (l *Label) body() labelBody {
 		Return:       l.SavedAsReturn,
 		Currency:     l.Currency,
 		LabelFormat:  l.Format,
-		Document:     "/v1/labels/" + l.ID.String() + "/document",
+		Document:     l.documentPath(),
 		BoughtAt:     DBTime(l.BoughtAt),
 	}
 }

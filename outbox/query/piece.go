@@ -65,10 +65,21 @@ type pieceBody struct {
 
 func (l *Label) pieceBodies() (pieces []pieceBody) {
 	for i, number := range l.Pieces.Numbers() {
-		pieces = append(pieces, pieceBody{
-			PieceNo: i + 1, ParcelNo: int64(l.Parcel.ParcelNo) + int64(i), TrackingNo: number,
-			Document: fmt.Sprintf("/v1/labels/%s/pieces/%d/document", l.ID, i+1),
-		})
+		pieces = append(pieces, pieceBody{PieceNo: i + 1, ParcelNo: int64(l.Parcel.ParcelNo) + int64(i), TrackingNo: number, Document: l.piecePath(i)})
 	}
 	return pieces
+}
+
+// Piece returns the tracking number and the document's path of a piece, counted from 0. A label without that piece returns its own.
+func (l *Label) Piece(i int) (trackingNo, document string) {
+	if numbers := l.Pieces.Numbers(); i < len(numbers) {
+		return numbers[i], l.piecePath(i)
+	}
+	return l.TrackingNo, l.documentPath()
+}
+
+func (l *Label) documentPath() string { return "/v1/labels/" + l.ID.String() + "/document" }
+
+func (l *Label) piecePath(i int) string {
+	return fmt.Sprintf("/v1/labels/%s/pieces/%d/document", l.ID, i+1)
 }

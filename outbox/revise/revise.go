@@ -23,7 +23,7 @@ import (
 )
 
 var (
-	// ErrRevised means that the label is not at a revision that the change names. It comes with the unchanged label.
+	// ErrRevised means that a label or a stop is not at a revision that the change names. It comes with the unchanged label.
 	ErrRevised = errors.New("label is at another revision")
 
 	// ErrArchived means that a label is archived, and can no longer be changed.
@@ -133,7 +133,7 @@ func (t *Transaction) Run(ctx context.Context, tx pgx.Tx) error {
 		return err
 	}
 	wanted := t.wanted(l)
-	switch allowed := t.When.allows(l.Revision, wanted != l); {
+	switch allowed := t.When.Allows(l.Revision, wanted != l); {
 	case !allowed && t.written: // An earlier try may have committed before another writer's change.
 		t.Refusal = fmt.Errorf("%w: the label was changed again before the outcome of this change was known", problem.ErrUnavailable)
 	case !allowed:
@@ -207,9 +207,9 @@ func (t *Transaction) write(ctx context.Context, tx pgx.Tx, l query.Label) error
 	return jobs.Insert(ctx, tx, t.River, []jobs.VoidLabel{job})
 }
 
-// allows reports whether a change may be made at a revision. A change that has no effect is also allowed if it names
+// Allows reports whether a change may be made at a revision. A change that has no effect is also allowed if it names
 // an earlier revision, because it may be the repeat of one that succeeded (RFC 9110, section 13.1.1).
-func (c Condition) allows(revision int64, hasEffect bool) bool {
+func (c Condition) Allows(revision int64, hasEffect bool) bool {
 	if c == nil || slices.Contains(c, revision) {
 		return true
 	}

@@ -55,6 +55,11 @@ type Obstacles []Obstacle
 // Has reports whether the label has the obstacle.
 func (all Obstacles) Has(o Obstacle) bool { return slices.Contains(all, o) }
 
+// Stop is [Stopped] in Go.
+func (all Obstacles) Stop() bool {
+	return slices.ContainsFunc(all, func(o Obstacle) bool { return !Obstacles{BeingReplaced, Held, Test}.Has(o) })
+}
+
 // ToPrinting returns the first obstacle that also prevents printing the label by its id, or "".
 func (all Obstacles) ToPrinting() Obstacle {
 	if len(all) == 0 || (Obstacles{Cancelled, BeingReplaced, Held, Test}).Has(all[0]) {

@@ -64,6 +64,8 @@ const (
 	RenameAccount Action = "account.rename" // The subject is the account's id.
 	ChangeAccount Action = "account.change" // The subject is the account's id.
 	EraseOrder    Action = "order.erase"    // The subject is the shop and the order's id.
+	StopOrder     Action = "order.stop"     // The subject is the shop and the order's id.
+	ResumeOrder   Action = "order.resume"   // The subject is the shop and the order's id.
 	ExportOrders  Action = "order.export"   // The subject is the number of orders.
 )
 

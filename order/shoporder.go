@@ -1,0 +1,66 @@
+package order
+
+import (
+	"context"
+	"slices"
+
+	"waybill/outbox/query"
+	"waybill/outbox/revise"
+	"waybill/outbox/stop"
+	"waybill/outbox/strictjson"
+	"waybill/outbox/void"
+)
+
+// ShopOrder is one caller's part of a shop's order.
+type ShopOrder struct {
+	stop.State
+	Contents
+
+	// Name has the shop, and the order's id as it was first sent.
+	Name query.Parcel
+
+	// Intents and Labels hold all versions.
+	Intents []query.Intent
+	Labels  []query.Label
+}
+
+// Voiding reports whether the order is stopped, and the void of one of its labels has no result yet.
+func (o *ShopOrder) Voiding() bool {
+	return o.Stopped && slices.ContainsFunc(o.Labels, func(l query.Label) bool { return l.VoidState == void.Requested })
+}
+
+// ShopOrder reads an order, which is empty if the caller has not sent it.
+func (s *Service) ShopOrder(ctx context.Context, callerID, shop, orderID string) (o ShopOrder, err error) {
+	o.Name = query.Parcel{}.WithOrder(shop, orderID, false)
+	if o.Intents, o.Labels, err = s.Outbox.Versions(ctx, callerID, o.Name); err != nil {
+		return ShopOrder{}, err
+	}
+	if o.State, err = s.Outbox.Stops.Read(ctx, stop.Order{CallerID: callerID, Parcel: o.Name}); err != nil {
+		return ShopOrder{}, err
+	}
+	if len(o.Intents) > 0 {
+		o.Name.Quoted = o.Intents[0].Parcel.Quoted
+	}
+	o.Contents = newContents(o.Intents, o.Labels, o.Stopped)
+	return o, nil
+}
+
+// SetStop stops or resumes an order. The error is [revise.ErrRevised] if the order is not at a revision that when allows.
+func (s *Service) SetStop(ctx context.Context, callerID, shop, orderID string, stopped bool, when revise.Condition) error {
+	name := query.Parcel{}.WithOrder(shop, orderID, false)
+	// A stray space would stop another order, and let the intended one ship.
+	switch refusal, err := s.refusePadding(ctx, name); {
+	case err != nil:
+		return err
+	case refusal != nil:
+		return refusal
+	}
+	return s.Outbox.Stops.Set(ctx, stop.Order{CallerID: callerID, Parcel: name}, stopped, when)
+}
+
+// DecodeStop reads a request to stop or resume an order, which has the body of a hold.
+func DecodeStop(body []byte) (stopped bool, err error) {
+	var r holdRequest
+	err = strictjson.Unmarshal(body, &r)
+	return value(r.On), err
+}
