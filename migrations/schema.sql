@@ -1238,6 +1238,18 @@ CREATE TABLE public.order_search_progress (
     CONSTRAINT order_search_progress_singleton_check CHECK (singleton)
 );
 
+-- outbox/stop: Whether a caller has stopped a shop's order, which need not have been sent.
+CREATE TABLE public.order_stops (
+    order_name text NOT NULL COLLATE pg_catalog."C",
+    shop text NOT NULL COLLATE pg_catalog."C",
+    caller_id text NOT NULL COLLATE pg_catalog."C",
+    numeric_id bigint NOT NULL,
+    stopped boolean NOT NULL,
+    revision bigint NOT NULL,
+    changed_at timestamp with time zone NOT NULL,
+    expires_at timestamp with time zone
+);
+
 -- order/records: A derived table with the orders in the console's small views.
 CREATE TABLE public.order_views (
     intent_id uuid NOT NULL,
@@ -1884,6 +1896,9 @@ ALTER TABLE ONLY public.order_search
 ALTER TABLE ONLY public.order_search_progress
     ADD CONSTRAINT order_search_progress_pkey PRIMARY KEY (singleton);
 
+ALTER TABLE ONLY public.order_stops
+    ADD CONSTRAINT order_stops_pkey PRIMARY KEY (order_name, shop, caller_id);
+
 ALTER TABLE ONLY public.order_views
     ADD CONSTRAINT order_views_pkey PRIMARY KEY (intent_id, view);
 
@@ -2242,6 +2257,8 @@ CREATE INDEX order_search_trigrams ON public.order_search USING gin (trigrams);
 
 CREATE INDEX order_search_without_email ON public.order_search USING btree (created_at, intent_id) WHERE ((NOT stale) AND (NOT with_email));
 
+CREATE INDEX order_stops_expiry ON public.order_stops USING btree (expires_at) WHERE (expires_at IS NOT NULL);
+
 CREATE INDEX order_views_carrier ON public.order_views USING btree (carrier, view, created_at, intent_id);
 
 CREATE INDEX order_views_expiry ON public.order_views USING btree (expires_at);
@@ -2344,6 +2361,9 @@ CREATE TRIGGER label_intents_next_version AFTER INSERT ON public.label_intents F
 
 -- outbox/accept: Enforces that no order repeats the key or the parcel of an archived one.
 CREATE TRIGGER label_intents_not_archived AFTER INSERT ON public.label_intents REFERENCING NEW TABLE AS inserted FOR EACH STATEMENT EXECUTE FUNCTION public.refuse_archived_duplicates();
+
+-- outbox/stop: Enforces that a stopped order gets no new outbound version.
+CREATE TRIGGER label_intents_not_stopped AFTER INSERT ON public.label_intents REFERENCING NEW TABLE AS inserted FOR EACH STATEMENT EXECUTE FUNCTION public.refuse_stopped_orders();
 
 -- outbox/accept: Enforces that no order overlaps another shipment's parcels, by skipping its row as ON CONFLICT DO NOTHING would.
 CREATE TRIGGER label_intents_overlap BEFORE INSERT ON public.label_intents FOR EACH ROW WHEN (((new.parcel_no > 1) OR (new.label_version > 1) OR (new.pieces > 1))) EXECUTE FUNCTION public.skip_overlapping_intent();
@@ -3138,6 +3158,30 @@ BEGIN
         ELSE least(greatest((now() - NEW.created_at) / 10, '2 seconds'), '15 seconds')
     END;
     RETURN NEW;
+END $function$;
+
+-- outbox/stop: Waits for a stop that is committing, and raises a check violation if a stop refuses a new order.
+CREATE OR REPLACE FUNCTION public.refuse_stopped_orders()
+ RETURNS trigger
+ LANGUAGE plpgsql
+ SECURITY DEFINER
+ SET enable_seqscan TO 'off'
+ SET jit TO 'off'
+ SET search_path TO 'public', 'pg_temp'
+AS $function$
+BEGIN
+    -- A stop takes its lock exclusively, so either the stop sees these rows or the next statement sees the stop.
+    PERFORM pg_advisory_xact_lock_shared(43, n) FROM (SELECT DISTINCT parcel_lock(order_id, order_text) FROM inserted ORDER BY 1) AS locks (n);
+    IF EXISTS (
+        SELECT FROM inserted AS i
+        WHERE CASE WHEN (
+            SELECT s.stopped FROM order_stops AS s
+            WHERE s.order_name = coalesce(i.order_text, i.order_id::text) AND s.shop = i.shop AND s.caller_id = i.caller_id
+        ) THEN i.cancelled_by IS NULL AND i.request ->> 'return' IS DISTINCT FROM 'true' END
+    ) THEN
+        RAISE check_violation USING CONSTRAINT = 'label_intents_not_stopped', MESSAGE = 'the order belongs to a shop''s order that is stopped';
+    END IF;
+    RETURN NULL;
 END $function$;
 
 -- outbox/recovery: Returns the time until which a worker of release 0.4 could buy.

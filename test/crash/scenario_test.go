@@ -19,6 +19,9 @@ type scenario struct {
 	// cancelBefore and expireBefore are the number of the round before which the order is withdrawn, from 1.
 	cancelBefore, expireBefore int
 
+	// stops makes the cancellation a stop of the shop's whole order.
+	stops bool
+
 	// reconfigured makes the first call's account differ from the configured one, until manual review is requested.
 	reconfigured bool
 
@@ -116,6 +119,11 @@ var scenarios = map[string]scenario{
 		quickClass: carrier.ByLookup, quickEvents: []string{"record"},
 	},
 
+	"StoppedAtOnce": stopped(carrier.ByLookup, 1, nil),
+	"StoppedBought": stopped(carrier.Keyed, 2, nil, "stop"),
+	"StoppedLost":   stopped(carrier.Blind, 2, lost),
+	"StoppedLate":   stopped(carrier.ByLookup, 2, scripts["Late"]),
+
 	"TriedAgain":  triedAgain,
 	"NextVersion": cancelledForNextVersion,
 
@@ -155,6 +163,8 @@ func (sc scenario) covers(h hit) bool {
 		return false
 	case slices.Contains(sc.quickEvents, event):
 		return true
+	case sc.stops:
+		return *full && slices.Contains(stopEvents, event)
 	case !*full || h.alike():
 		return false
 	case sc.offline:
@@ -215,10 +225,8 @@ func (s *story) withdraw(round int, id uuid.UUID) {
 		s.exec(`UPDATE label_intents SET buy_by = now() WHERE intent_id = $1`, id)
 	}
 	if round == s.scenario.cancelBefore {
-		s.retry("the cancellation", func(p *process) error {
-			_, err := p.box.Cancel(p.ctx, s.caller, id, "")
-			return err
-		})
+		s.retry("the cancellation", func(p *process) error { return s.cancel(p, id) })
+		s.requireStopped()
 	}
 }
 
@@ -261,7 +269,7 @@ func (s *story) requireVoided(e end) {
 		SELECT count(*) FROM labels WHERE intent_id = $1 AND lost_no = 0 AND void_state = 'voided' AND (discarded IS NULL) = $2`,
 		e.ID, e.State == "purchased"), "a paid label was not voided")
 	want := e.Labels
-	if e.State == "purchased" {
+	if e.State == "purchased" || s.scenario.stops {
 		want++
 	}
 	r.Equal(want+len(s.lostLabels()), s.witness.voided())

@@ -406,7 +406,7 @@ func (s *story) compete(p *process) {
 	if err == nil {
 		s.hear(theOrder, a)
 		if s.scenario.cancelBefore > 0 {
-			_, _ = p.box.Cancel(p.ctx, s.caller, a.IntentID, "") // The story repeats it.
+			_ = s.cancel(p, a.IntentID) // The story repeats it.
 		}
 		_ = p.buyer.Work(p.ctx, &river.Job[jobs.BuyLabel]{ // What it came to is in the tables.
 			JobRow: &rivertype.JobRow{Attempt: 1}, Args: jobs.BuyLabel{IntentID: a.IntentID, Carrier: "sim"},

@@ -16,6 +16,10 @@ type parcel struct {
 
 	// everStopped is true once anyone has held, voided or cancelled a version.
 	everStopped bool
+
+	// orderStopped is true while the shop's order is stopped. The parcel had beforeStop versions when that stop began.
+	orderStopped bool
+	beforeStop   int
 }
 
 // version is one order of a parcel, and its label.

@@ -99,7 +99,7 @@ func newWarehouse(t *testing.T, seed uint64) *warehouse {
 	t.Helper()
 	db, ctx := testdb.New(t), context.WithoutCancel(t.Context())
 	box, err := outbox.New(ctx, db, outbox.Config{
-		Lease: time.Minute, Policy: machine.Policy{MinSpacing: time.Nanosecond}, AcceptWait: time.Minute, ManualDispatch: true,
+		Lease: time.Minute, Policy: machine.Policy{MinSpacing: time.Nanosecond}, AcceptWait: time.Minute, Patience: time.Minute, ManualDispatch: true,
 		Logger: zap.NewNop(), Metrics: outbox.NewMetrics(prometheus.NewRegistry()), Now: time.Now,
 	})
 	require.NoError(t, err)

@@ -44,6 +44,7 @@ func (w *warehouse) check() {
 	w.poll()
 	w.checkLabels()
 	w.checkOrders()
+	w.checkShopOrders()
 	w.checkPrints()
 	w.checkEvents()
 	w.checkDerived()

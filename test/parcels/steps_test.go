@@ -55,6 +55,8 @@ func (w *warehouse) actions() []action {
 		{"caller cancels", 2, always, func(v *version) { w.cancel(v, "caller") }},
 		{"operator cancels", 2, func(v *version) bool { return !bought(v) && v.cancelledBy == "" }, func(v *version) { w.cancel(v, "operator") }},
 		{"operator stops", 2, bought, w.stop},
+		{"stop the order", 1, always, w.stopOrder},
+		{"resume the order", 5, func(v *version) bool { return v.orderStopped }, w.resumeOrder},
 		{"caller voids", 3, bought, func(v *version) { w.void(v, "caller") }},
 		{"operator voids", 2, bought, func(v *version) { w.void(v, "operator") }},
 		{"grant the void", 3, voiding, func(v *version) { w.decideVoid(v, granted) }},
@@ -111,7 +113,10 @@ func (w *warehouse) orderAny(p *parcel) {
 		v.pieces = min(v.pieces+1, maxPieces)
 	}
 	p.steps = append(p.steps, fmt.Sprint(v.pieces, " pieces ", names(map[string]bool{"return": v.isReturn, "void_previous": v.voidPrevious})))
-	if w.order(v); !w.chance(3) {
+	if p.orderStopped && !v.isReturn {
+		p.steps = append(p.steps, "refused")
+		w.requireRefused(v)
+	} else if w.order(v); !w.chance(3) {
 		p.steps = append(p.steps, "sold")
 		w.sell(v)
 	}

@@ -1,0 +1,129 @@
+package parcels
+
+import (
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"sync"
+	"testing"
+	"time"
+	"uuid"
+
+	"github.com/stretchr/testify/assert"
+	"github.com/stretchr/testify/require"
+
+	"waybill/carrier"
+	"waybill/outbox/accept"
+	"waybill/outbox/jobs"
+	"waybill/outbox/machine"
+	"waybill/outbox/purchase"
+	"waybill/test/testdb"
+)
+
+// losing is an account that loses the response to every third sale. It is safe for concurrent purchases.
+type losing struct {
+	*account
+
+	mu   sync.Mutex
+	sold map[string]bool
+}
+
+func (a *losing) Buy(_ context.Context, p carrier.Purchase) carrier.Result {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	repeat := a.sold[p.Reference]
+	if a.sold[p.Reference] = true; !repeat && len(a.sold)%3 == 0 {
+		return carrier.Result{Outcome: carrier.Unknown}
+	}
+	return carrier.Result{Outcome: carrier.Bought, Label: new(labelFor(p.Reference, p.Shipment))}
+}
+
+func TestAStopRacesWithOrdersAndPurchases(t *testing.T) {
+	t.Parallel()
+	w := newWarehouse(t, 1)
+	seller := &losing{account: w.account, sold: map[string]bool{}}
+	buyer, err := w.box.Purchases.NewWorker(map[string]purchase.Account{"sim": {Carrier: seller, Timeout: 20 * time.Second}})
+	require.NoError(t, err)
+	buy := func(id uuid.UUID) { _ = buyer.Work(t.Context(), job(jobs.BuyLabel{IntentID: id, Carrier: "sim"})) } // The tables have the result.
+
+	const orders, parcels, versions = 25, 4, 2
+	for n := range orders {
+		name, steps := fmt.Sprint(n+1), make(chan struct{}, 2*parcels*versions)
+		var running sync.WaitGroup
+		for no := range int32(parcels) { // Concurrent orders commit as one batch.
+			running.Go(func() {
+				for number := 1; number <= versions; number++ {
+					v := version{parcel: &parcel{order: name, no: no + 1}, number: number, pieces: 1}
+					answer, err := w.box.Orders.Accept(t.Context(), v.submission())
+					assert.NoError(t, err)
+					if steps <- struct{}{}; answer.Kind == accept.Accepted {
+						buy(answer.IntentID)
+					}
+					steps <- struct{}{}
+				}
+			})
+		}
+		for range rand.New(rand.NewPCG(uint64(n), 0)).IntN(cap(steps)) {
+			<-steps
+		}
+		require.NoError(t, w.orders.SetStop(t.Context(), callerID, "", name, true, nil))
+		const uncancelled = `
+			SELECT count(*) FROM label_intents AS i WHERE NOT EXISTS (SELECT FROM carrier_calls WHERE intent_id = i.intent_id AND outcome = 'cancel_requested')`
+		require.Zero(t, testdb.Value[int](t, w.db, uncancelled), "when order %s is stopped", name)
+		running.Wait()
+		require.Zero(t, testdb.Value[int](t, w.db, uncancelled), "after order %s was stopped", name)
+	}
+
+	for range 3 {
+		testdb.Exec(t, w.db, `UPDATE label_intents SET not_before = NULL, last_call_until = first_called_at WHERE finished_at IS NULL`)
+		for _, id := range testdb.Column[uuid.UUID](t, w.db, `SELECT intent_id FROM label_intents WHERE finished_at IS NULL`) {
+			buy(id)
+		}
+	}
+	w.account.voidResult = granted
+	for _, id := range testdb.Column[uuid.UUID](t, w.db, `SELECT label_id FROM labels WHERE void_state = 'requested'`) {
+		require.NoError(t, w.voider.Work(t.Context(), job(jobs.VoidLabel{LabelID: id, Carrier: "sim"})))
+	}
+	require.Zero(t, testdb.Value[int](t, w.db, `SELECT count(*) FROM label_intents WHERE state IN ($1, $2)`, machine.Pending, machine.InDoubt))
+	require.Greater(t, len(seller.sold), orders)
+	require.Equal(t, seller.sold, w.account.voided, "every label that was sold is void")
+}
+
+// waitForLock returns once another session waits for a lock of the given kind.
+func (w *warehouse) waitForLock(kind string) {
+	require.Eventually(w.t, func() bool {
+		return testdb.Value[bool](w.t, w.db, `SELECT count(*) > 0 FROM pg_stat_activity WHERE datname = current_database() AND wait_event = $1`, kind)
+	}, time.Minute, time.Millisecond)
+}
+
+func TestAStopCancelsAnOrderThatCommitsMeanwhile(t *testing.T) {
+	t.Parallel()
+	w := newWarehouse(t, 1)
+	blocker, err := w.db.Begin(t.Context())
+	require.NoError(t, err)
+	w.ok(blocker.Exec(t.Context(), `LOCK river_job`)) // The order waits with its intent inserted.
+	var running sync.WaitGroup
+	running.Go(func() { w.order(&version{parcel: &parcel{order: "1", no: 1}, pieces: 1}) })
+	w.waitForLock("relation")
+	running.Go(func() { assert.NoError(t, w.orders.SetStop(t.Context(), callerID, "", "1", true, nil)) })
+	w.waitForLock("advisory")
+	require.NoError(t, blocker.Rollback(t.Context()))
+	running.Wait()
+	require.Equal(t, "cancelled", testdb.Value[string](t, w.db, `SELECT end_reason FROM label_intents`))
+}
+
+func TestAnOrderIsRefusedByAStopThatCommitsMeanwhile(t *testing.T) {
+	t.Parallel()
+	w := newWarehouse(t, 1)
+	blocker, err := w.db.Begin(t.Context())
+	require.NoError(t, err)
+	w.ok(blocker.Exec(t.Context(), `LOCK audit_log`)) // The stop waits with its flag written.
+	var running sync.WaitGroup
+	running.Go(func() { assert.NoError(t, w.orders.SetStop(t.Context(), callerID, "", "1", true, nil)) })
+	w.waitForLock("relation")
+	running.Go(func() { w.requireRefused(&version{parcel: &parcel{order: "1", no: 1}, pieces: 1}) })
+	w.waitForLock("advisory")
+	require.NoError(t, blocker.Rollback(t.Context()))
+	running.Wait()
+	require.Zero(t, testdb.Value[int](t, w.db, `SELECT count(*) FROM idempotency_keys`))
+}
