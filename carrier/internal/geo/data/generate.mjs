@@ -1,4 +1,4 @@
-// Writes the data files in this folder from three npm packages. To update them, raise the versions
+// Writes NOTICE and two data files in this folder from three npm packages. To update them, raise the versions
 // and run `go generate ./carrier/internal/geo`.
 import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
@@ -58,4 +58,7 @@ write('NOTICE', [
     const folder = name.split('@')[0];
     return ['', `== ${name}`, '', read(folder + '/' + fs.readdirSync(installed(folder)).find((file) => /^license/i.test(file))).trim()];
   }),
+  // postal_prefixes.tsv is not generated. Its credits and licence are its opening comment.
+  '', '== postal_prefixes.tsv', '',
+  ...fs.readFileSync(new URL('postal_prefixes.tsv', import.meta.url), 'utf8').match(/^#.*/gm).map((line) => line.slice(2)),
 ]);
