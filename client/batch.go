@@ -17,6 +17,11 @@ type OrderResult struct {
 	Err      error
 }
 
+type batchRequest struct {
+	Orders       []batchOrder `json:"orders"`
+	ValidateOnly bool         `json:"validate_only,omitzero"`
+}
+
 type batchOrder struct {
 	Key   string `json:"idempotency_key"`
 	Order any    `json:"order"`
@@ -30,6 +35,7 @@ func (b batchResponse) ours() bool { return b.Results != nil }
 
 type batchResult struct {
 	RetryAfter int      `json:"retry_after"`
+	Check      Check    `json:"check"`
 	Label      accepted `json:"label"`
 	Intent     accepted `json:"intent"`
 	Problem    Problem  `json:"problem"`
@@ -47,7 +53,7 @@ func (c *Client) OrderBatch(ctx context.Context, orders []LabelRequest) []OrderR
 		// If the whole batch fails, each order gets its own result from a single request below.
 		response, _ := ask[batchResponse](ctx, c, request{
 			doing: "ordering a batch", method: http.MethodPost, path: "/v1/labels/batch",
-			body: map[string][]batchOrder{"orders": body}, orders: true,
+			body: batchRequest{Orders: body}, orders: true,
 		})
 		for i, r := range chunk {
 			var result OrderResult

@@ -58,7 +58,8 @@ type LabelRequest struct {
 	Carrier string `json:"carrier,omitzero"`
 
 	// Service is a name or a code, such as "ground" or "03" at UPS. Both spellings are the same order.
-	Service string `json:"service"`
+	// It is required unless Method is set.
+	Service string `json:"service,omitzero"`
 
 	// WeightG is the gross weight in grams.
 	WeightG      int        `json:"weight_g,omitzero"`
@@ -99,6 +100,9 @@ type LabelRequest struct {
 	// Priority is the order's place among those that wait for its account. It must be the same in every
 	// retry. The default is PriorityHigh for [Client.Buy], and otherwise PriorityNormal.
 	Priority Priority `json:"priority,omitzero"`
+
+	// Method is the name of a shipping method, which [Client.Methods] lists. It replaces Carrier, Service and Failover.
+	Method string `json:"method,omitzero"`
 }
 
 // Priority decides which of the orders that wait for a carrier account goes first.
@@ -129,6 +133,8 @@ type Choice struct {
 // NextVersion returns r with the next label version, for a reprint or a corrected order. The result
 // depends only on r, so it is the same after a restart. Waybill returns LabelVersionConflict until the
 // previous version has finished. The previous label stays valid unless VoidPrevious is set.
+//
+// [ShopOrder.Replacement] and [ShopOrder.Return] find the version for you, even if other programs order for the same parcel.
 func (r LabelRequest) NextVersion() LabelRequest {
 	r.LabelVersion = max(r.LabelVersion, 1) + 1
 	return r
@@ -188,6 +194,7 @@ func (l BoughtLabel) ours() bool { return l.LabelID != "" }
 //   - IdempotencyKeyReused, ParcelAlreadyLabelled: the parcel was already ordered with other content
 //     or another key. Check IntentID before ordering again, because it may have a label.
 //   - InvalidRequest: correct the fields listed in Errors and call Buy again.
+//   - OrderStopped: the shop's order is stopped, and nothing was stored. See [Client.Stop].
 func (c *Client) Buy(ctx context.Context, r LabelRequest) (BoughtLabel, error) {
 	order := r.order("buying")
 	order.awaits = true

@@ -16,6 +16,9 @@
 // The idempotency key is derived from the shop, order, parcel and version. Retries from any process
 // therefore return the same label, and the caller stores nothing between them.
 //
+// After the purchase, [Client.ShopOrder] says which parcels may ship, [ShopOrder.Replacement] and [ShopOrder.Return] prepare
+// further labels, and [Client.Stop] cancels everything. [Client.Check] validates an order without buying it.
+//
 // Every method is safe to repeat. Methods retry network errors and temporary failures until their
 // context ends, so give it a deadline. Every error is one of [ErrRefused], [ErrInDoubt] and [ErrAgain].
 package client

@@ -142,6 +142,18 @@ func TestMembers(t *testing.T) {
 		"VoidsRequest":      voidsRequest{},
 		"VoidResult":        VoidResult{},
 		"VoidResultList":    voidResults{},
+
+		"ShopOrder":     ShopOrder{},
+		"Parcel":        Parcel{},
+		"Return":        ParcelStatus{},
+		"NextOrder":     NextOrder{},
+		"StopRequest":   holdRequest{},
+		"BatchRequest":  batchRequest{},
+		"Check":         Check{},
+		"SkippedChoice": SkippedChoice{},
+		"CheckWarning":  CheckWarning{},
+		"Method":        Method{},
+		"CarrierList":   carrierList{},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
@@ -157,11 +169,15 @@ func TestMembers(t *testing.T) {
 					want[member] += ", may be left out"
 				}
 			}
-			if name == "RatesRequest" { // RatesFor sends the fields that only an order has.
-				fromOrder, own := membersOf(reflect.TypeFor[LabelRequest]()), membersOf(reflect.TypeOf(value))
+			own, fromOrder := membersOf(reflect.TypeOf(value)), membersOf(reflect.TypeFor[LabelRequest]())
+			fromOrder["validate_only"] = membersOf(reflect.TypeFor[wireOrder]())["validate_only"] // Check adds it.
+			switch name {
+			case "LabelRequest":
+				own = fromOrder
+			case "RatesRequest": // RatesFor sends the fields that only an order has.
 				maps.DeleteFunc(want, func(member, _ string) bool { return fromOrder[member] != "" && own[member] == "" })
 			}
-			require.Equal(t, want, membersOf(reflect.TypeOf(value)))
+			require.Equal(t, want, own)
 		})
 	}
 }

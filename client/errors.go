@@ -43,6 +43,7 @@ const (
 	PurchaseInDoubt       Code = "purchase_in_doubt"
 	ParcelAlreadyLabelled Code = "parcel_already_labelled"
 	LabelVersionConflict  Code = "label_version_conflict"
+	OrderStopped          Code = "order_stopped"
 	NotSettleable         Code = "not_settleable"
 	DocumentPending       Code = "document_pending"
 	DocumentExpired       Code = "document_expired"
@@ -82,6 +83,7 @@ var meanings = map[Code]meaning{
 	InvalidRequest:        {class: ErrRefused},
 	ParcelAlreadyLabelled: {class: ErrRefused},
 	LabelVersionConflict:  {class: ErrRefused},
+	OrderStopped:          {class: ErrRefused},
 	NotSettleable:         {class: ErrRefused},
 	DocumentExpired:       {class: ErrRefused},
 	DocumentMissing:       {class: ErrRefused},
@@ -223,6 +225,11 @@ func (e *Error) meaning() meaning {
 	}
 	passes := e.Status < 300 || e.Status >= 500 || e.Status == http.StatusRequestTimeout || e.Status == http.StatusTooManyRequests
 	return meaning{class: ErrAgain, passes: passes}
+}
+
+// refusal returns the error for a request that the client refuses without asking Waybill.
+func refusal(doing string, code Code, detail string) error {
+	return fmt.Errorf("%s: %w", doing, &Error{Code: code, Detail: detail})
 }
 
 // unsendable returns the error for a request that could not be encoded, and was never sent.

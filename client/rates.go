@@ -19,6 +19,9 @@ type RatesRequest struct {
 	LabelFormat  Format     `json:"label_format,omitzero"`
 
 	ShipmentOptions
+
+	// Method is the name of a shipping method whose choices are quoted. It replaces Carriers and Service.
+	Method string `json:"method,omitzero"`
 }
 
 // Quote lists rates by currency, cheapest first, and the accounts whose quotes failed wholly or in part.
@@ -58,8 +61,8 @@ func (c *Client) Rates(ctx context.Context, r RatesRequest) (Quote, error) {
 	return ask[Quote](ctx, c, request{doing: "quoting rates", method: http.MethodPost, path: "/v1/rates", body: r})
 }
 
-// RatesFor quotes an order's account and service, and each of its alternatives. It buys nothing. If Service is empty,
-// it quotes all services of the account.
+// RatesFor quotes an order's account and service, and each of its alternatives, or else the choices of its method. It buys
+// nothing. If Service and Method are empty, it quotes all services of the account.
 func (c *Client) RatesFor(ctx context.Context, r LabelRequest) (Quote, error) {
 	return ask[Quote](ctx, c, request{doing: "quoting an order", method: http.MethodPost, path: "/v1/rates", body: r.wire()})
 }
@@ -118,6 +121,7 @@ type Capabilities struct {
 
 type carrierList struct {
 	Carriers []Carrier `json:"carriers"`
+	Methods  []Method  `json:"methods"`
 }
 
 func (l carrierList) ours() bool { return l.Carriers != nil }
@@ -126,4 +130,23 @@ func (l carrierList) ours() bool { return l.Carriers != nil }
 func (c *Client) Carriers(ctx context.Context) ([]Carrier, error) {
 	list, err := ask[carrierList](ctx, c, request{doing: "listing carriers", method: http.MethodGet, path: "/v1/carriers"})
 	return list.Carriers, err
+}
+
+// Method is a named list of choices from the server's configuration, which an order selects with [LabelRequest.Method].
+type Method struct {
+	Name string `json:"name"`
+
+	// Strategy is "in_order" or "cheapest".
+	Strategy string `json:"strategy"`
+
+	// MaxTransitDays, unless it is 0, makes "cheapest" prefer the choices that are this fast. If none is, the fastest is taken.
+	MaxTransitDays int `json:"max_transit_days,omitzero"`
+
+	Choices []Choice `json:"choices"`
+}
+
+// Methods lists the shipping methods, each with the choices that the caller may use.
+func (c *Client) Methods(ctx context.Context) ([]Method, error) {
+	list, err := ask[carrierList](ctx, c, request{doing: "listing methods", method: http.MethodGet, path: "/v1/carriers"})
+	return list.Methods, err
 }
