@@ -19,8 +19,8 @@ const AnyRevision = 0
 // Stop does not wait for the carrier. If the error is nil, the stop holds, however long the voids take. A return that was
 // ordered earlier is cancelled only by a call that finds all outbound labels void, so use [Client.AwaitStop] to cancel it too.
 //
-// The revision is AnyRevision or a [ShopOrder.Revision]. If the shop's order has another revision, Stop returns
-// PreconditionFailed. Read it again in that case, because an attempt whose response was lost may have been applied.
+// The revision is AnyRevision or a [ShopOrder.Revision]. If the shop's order has been stopped and resumed since that revision,
+// Stop returns PreconditionFailed. A late retry then cannot cancel the labels that were bought after the resumption.
 func (c *Client) Stop(ctx context.Context, id ShopOrderID, revision int64) (ShopOrder, error) {
 	return c.setStopped(ctx, "stopping", id, revision, true)
 }

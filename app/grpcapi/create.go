@@ -46,6 +46,7 @@ func (s *server) batchCreateLabels(
 	items, submitted := make([]*order.Item, len(orders)), make([]bool, len(orders))
 	for i, o := range orders {
 		items[i] = newItem(o.GetRequestId(), o.GetOrder())
+		items[i].ValidateOnly = req.GetValidateOnly()
 		submitted[i] = items[i].Err == nil
 		// The call may wait for a long time, so it keeps only what the response repeats.
 		if o.Order = nil; len(o.GetRequestId()) > envelopeSize {
@@ -85,6 +86,8 @@ func (s *server) batchResult(ctx context.Context, c call, item *order.Item, wait
 	switch {
 	case err != nil:
 		result.Result = &waybillv1.BatchResult_Error{Error: batchError(c.refuse(err), c.RequestID)}
+	case res.GetCheck() != nil:
+		result.Result = &waybillv1.BatchResult_Check{Check: res.GetCheck()}
 	case res.GetLabel() != nil:
 		result.Result = &waybillv1.BatchResult_Label{Label: res.GetLabel()}
 	default:
@@ -153,6 +156,14 @@ func (s *server) respond(ctx context.Context, c *call, item *order.Item, waitUnt
 	}
 	result := item.Result
 	c.Intent = result.IntentID
+	if result.Check != nil {
+		check, err := fromBody(apicore.NewCheckBody(result), new(waybillv1.Check))
+		if err != nil {
+			return nil, err
+		}
+		c.Status = http.StatusOK
+		return &waybillv1.CreateLabelResponse{Result: &waybillv1.CreateLabelResponse_Check{Check: check}}, nil
+	}
 	res := &waybillv1.CreateLabelResponse{Replayed: result.Kind != accept.Accepted}
 	if wait := waitUntil.Sub(s.Now()); wait > 0 && result.Unfinished() && s.Waiting.Take() {
 		defer s.Waiting.Leave()

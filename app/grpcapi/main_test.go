@@ -45,6 +45,8 @@ default_carrier: sim
 default_ship_from: {name: Dispatch, street1: 1 Dock Road, city: Reno, state: NV, postal_code: "89501", country: US}
 carriers:
   - {name: sim, kind: sim, base_url: "http://127.0.0.1:1", account: A-1, currency: USD, class: keyed}
+methods:
+  standard: {choices: [{carrier: sim, service: express}, {carrier: sim, service: ground}]}
 `
 
 // testTimeout ends a test that hangs.

@@ -54,7 +54,7 @@ func TestContract(t *testing.T) {
 				require.Contains(t, []string{labelsPath + "/{label_id}", intentsPath + "/{intent_id}", manifestsPath + "/{manifest_id}"}, rt.path)
 			case http.MethodPut: // Absolute; its own test repeats it.
 				require.Contains(t, []string{
-					labelsPath + "/{label_id}/hold", accountsPath + "/{carrier}/pause", erasuresPath,
+					labelsPath + "/{label_id}/hold", accountsPath + "/{carrier}/pause", erasuresPath, shopOrderPath + "/stop",
 					"/v1/finding-decisions", "/v1/finding-groups/decision", paymentsPath, reversalPath, closePath, reopenPath,
 					invoicesPath + "/{invoice_id}/disputes", findingsPath + "/{finding_id}/credits",
 					creditsPath + "/{credit_id}/allocations", creditsPath + "/{credit_id}/reversal",

@@ -142,10 +142,17 @@ func TestContractIsServed(t *testing.T) {
 func (b *testBundle) ask(t *testing.T, name, body string, changes ...change) answer {
 	t.Helper()
 	method, path, _ := strings.Cut(name, " ")
-	path = strings.NewReplacer("{label_id}", uuid.New().String(), "{intent_id}", uuid.New().String()).Replace(path)
-	return b.do(t, method, path, body, append([]change{
+	return b.do(t, method, withArguments(path), body, append([]change{
 		header("Content-Type", "application/json"), header(keyHeader, uuid.New().String()), ifMatch(`"v1"`),
 	}, changes...)...)
+}
+
+// withArguments gives an operation's path its ids, and the query that it requires.
+func withArguments(path string) string {
+	if strings.HasSuffix(path, shopOrderPath) || strings.HasSuffix(path, shopOrderPath+"/stop") {
+		return path + "?shop=&order_id=" + uuid.New().String()
+	}
+	return strings.NewReplacer("{label_id}", uuid.New().String(), "{intent_id}", uuid.New().String()).Replace(path)
 }
 
 // operationsWith are the names of the operations that have a member, or document a status.
@@ -223,7 +230,7 @@ func TestEveryBodyFails(t *testing.T) {
 			b.ask(t, name, strings.Repeat(" ", limit+1)).requireProblem(t, problem.BodyTooLarge)
 			b.ask(t, name, "{}", header("Content-Type", "text/json")).requireProblem(t, problem.UnsupportedMediaType)
 			slow := strings.Replace(impatient.head(testOrder{key: uuid.New().String()}, `If-Match: "v1"`, "Content-Length: 9"),
-				"POST /v1/labels", strings.NewReplacer("{label_id}", uuid.New().String(), "{intent_id}", uuid.New().String()).Replace(name), 1) + "{"
+				"POST /v1/labels", withArguments(name), 1) + "{"
 			got := impatient.raw(t, slow, 1)
 			require.Len(t, got, 1)
 			got[0].requireProblem(t, problem.RequestTimeout)
@@ -283,6 +290,7 @@ func TestContractAndServiceTakeTheSameRequests(t *testing.T) {
 		"Pounds": {"weight_g", "", "weight", `{"value": 1.5, "unit": "LB"}`}, "DecimalGrams": {"weight_g", "453.592"},
 		"SpaceAround": to("name", `" Bob "`), "NothingToVoid": {"void_previous", "false"},
 		"Priority": {"priority", `"low"`}, "PriorityInCapitals": {"priority", `"HIGH"`}, "NullPriority": {"priority", "null"},
+		"NoCheck": {"validate_only", "false"}, "NullCheck": {"validate_only", "null"},
 	} {
 		t.Run("Takes"+name, func(t *testing.T) {
 			t.Parallel()
@@ -305,6 +313,7 @@ func TestContractAndServiceTakeTheSameRequests(t *testing.T) {
 		"NoMass": {"weight_g", "0"}, "TooHeavy": {"weight_g", "1000001"}, "OtherFormat": {"label_format", `"gif"`},
 		"NoCost": {"max_cost_cents", "0"}, "TooDear": {"max_cost_cents", "10000001"},
 		"OtherPriority": {"priority", `"urgent"`}, "NumericPriority": {"priority", "1"},
+		"CheckInText": {"validate_only", `"true"`}, "NullService": {"service", "null"},
 		"UnknownMember": {"colour", `"red"`}, "MemberInCapitals": {"Service", `"ground"`}, "NoRecipient": {"ship_to", ""},
 		"RecipientInText": {"ship_to", `"Bob"`}, "NoLength": parcel("length", ""), "NoHeight": parcel("height", "0"),
 		"TooLong": parcel("length", "100001"), "UnknownDimension": parcel("depth", "1"), "Nobody": to("name", ""),

@@ -94,6 +94,7 @@ type CreateLabelResponse struct {
 	//
 	//	*CreateLabelResponse_Label
 	//	*CreateLabelResponse_Intent
+	//	*CreateLabelResponse_Check
 	Result isCreateLabelResponse_Result `protobuf_oneof:"result"`
 	// True if an earlier request had already stored the order.
 	Replayed      bool `protobuf:"varint,3,opt,name=replayed,proto3" json:"replayed,omitempty"`
@@ -156,6 +157,15 @@ func (x *CreateLabelResponse) GetIntent() *PendingIntent {
 	return nil
 }
 
+func (x *CreateLabelResponse) GetCheck() *Check {
+	if x != nil {
+		if x, ok := x.Result.(*CreateLabelResponse_Check); ok {
+			return x.Check
+		}
+	}
+	return nil
+}
+
 func (x *CreateLabelResponse) GetReplayed() bool {
 	if x != nil {
 		return x.Replayed
@@ -177,9 +187,130 @@ type CreateLabelResponse_Intent struct {
 	Intent *PendingIntent `protobuf:"bytes,2,opt,name=intent,proto3,oneof"`
 }
 
+type CreateLabelResponse_Check struct {
+	// The order has `validate_only`, and has passed the check. Nothing was stored or bought.
+	Check *Check `protobuf:"bytes,4,opt,name=check,proto3,oneof"`
+}
+
 func (*CreateLabelResponse_Label) isCreateLabelResponse_Result() {}
 
 func (*CreateLabelResponse_Intent) isCreateLabelResponse_Result() {}
+
+func (*CreateLabelResponse_Check) isCreateLabelResponse_Result() {}
+
+// The result of a check that an order has passed. If the order is already stored, and would no longer be valid as a
+// new order, only intent_id is set.
+type Check struct {
+	state        protoimpl.MessageState `protogen:"open.v1"`
+	OrderId      string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
+	Shop         string                 `protobuf:"bytes,2,opt,name=shop,proto3" json:"shop,omitempty"`
+	ParcelNo     int32                  `protobuf:"varint,3,opt,name=parcel_no,json=parcelNo,proto3" json:"parcel_no,omitempty"`
+	LabelVersion int32                  `protobuf:"varint,4,opt,name=label_version,json=labelVersion,proto3" json:"label_version,omitempty"`
+	// The accounts and services that can take the shipment. They are in the listed order, because a check asks for no
+	// quotes.
+	Choices []*Choice        `protobuf:"bytes,5,rep,name=choices,proto3" json:"choices,omitempty"`
+	Skipped []*Check_Skipped `protobuf:"bytes,6,rep,name=skipped,proto3" json:"skipped,omitempty"`
+	// JSON pointers to the fields that Waybill would change when it accepts the order.
+	Normalized []string         `protobuf:"bytes,7,rep,name=normalized,proto3" json:"normalized,omitempty"`
+	Warnings   []*Check_Warning `protobuf:"bytes,8,rep,name=warnings,proto3" json:"warnings,omitempty"`
+	// Set if the order is already stored, so that sending it would buy nothing new.
+	IntentId      string `protobuf:"bytes,9,opt,name=intent_id,json=intentId,proto3" json:"intent_id,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Check) Reset() {
+	*x = Check{}
+	mi := &file_waybill_v1_label_service_proto_msgTypes[2]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Check) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Check) ProtoMessage() {}
+
+func (x *Check) ProtoReflect() protoreflect.Message {
+	mi := &file_waybill_v1_label_service_proto_msgTypes[2]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Check.ProtoReflect.Descriptor instead.
+func (*Check) Descriptor() ([]byte, []int) {
+	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{2}
+}
+
+func (x *Check) GetOrderId() string {
+	if x != nil {
+		return x.OrderId
+	}
+	return ""
+}
+
+func (x *Check) GetShop() string {
+	if x != nil {
+		return x.Shop
+	}
+	return ""
+}
+
+func (x *Check) GetParcelNo() int32 {
+	if x != nil {
+		return x.ParcelNo
+	}
+	return 0
+}
+
+func (x *Check) GetLabelVersion() int32 {
+	if x != nil {
+		return x.LabelVersion
+	}
+	return 0
+}
+
+func (x *Check) GetChoices() []*Choice {
+	if x != nil {
+		return x.Choices
+	}
+	return nil
+}
+
+func (x *Check) GetSkipped() []*Check_Skipped {
+	if x != nil {
+		return x.Skipped
+	}
+	return nil
+}
+
+func (x *Check) GetNormalized() []string {
+	if x != nil {
+		return x.Normalized
+	}
+	return nil
+}
+
+func (x *Check) GetWarnings() []*Check_Warning {
+	if x != nil {
+		return x.Warnings
+	}
+	return nil
+}
+
+func (x *Check) GetIntentId() string {
+	if x != nil {
+		return x.IntentId
+	}
+	return ""
+}
 
 // The request of BatchCreateLabels.
 type BatchCreateLabelsRequest struct {
@@ -188,13 +319,16 @@ type BatchCreateLabelsRequest struct {
 	Orders []*BatchOrder `protobuf:"bytes,1,rep,name=orders,proto3" json:"orders,omitempty"`
 	// Returns as soon as the orders are stored.
 	ReturnImmediately bool `protobuf:"varint,2,opt,name=return_immediately,json=returnImmediately,proto3" json:"return_immediately,omitempty"`
-	unknownFields     protoimpl.UnknownFields
-	sizeCache         protoimpl.SizeCache
+	// Checks all of the orders without buying any, and also compares them with each other. An order's own
+	// `validate_only` checks only that order, and the rest of the batch is bought.
+	ValidateOnly  bool `protobuf:"varint,3,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *BatchCreateLabelsRequest) Reset() {
 	*x = BatchCreateLabelsRequest{}
-	mi := &file_waybill_v1_label_service_proto_msgTypes[2]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[3]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -206,7 +340,7 @@ func (x *BatchCreateLabelsRequest) String() string {
 func (*BatchCreateLabelsRequest) ProtoMessage() {}
 
 func (x *BatchCreateLabelsRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_waybill_v1_label_service_proto_msgTypes[2]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[3]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -219,7 +353,7 @@ func (x *BatchCreateLabelsRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BatchCreateLabelsRequest.ProtoReflect.Descriptor instead.
 func (*BatchCreateLabelsRequest) Descriptor() ([]byte, []int) {
-	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{2}
+	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{3}
 }
 
 func (x *BatchCreateLabelsRequest) GetOrders() []*BatchOrder {
@@ -236,6 +370,13 @@ func (x *BatchCreateLabelsRequest) GetReturnImmediately() bool {
 	return false
 }
 
+func (x *BatchCreateLabelsRequest) GetValidateOnly() bool {
+	if x != nil {
+		return x.ValidateOnly
+	}
+	return false
+}
+
 // One order of a batch. The fields are those of CreateLabelRequest.
 type BatchOrder struct {
 	state         protoimpl.MessageState `protogen:"open.v1"`
@@ -247,7 +388,7 @@ type BatchOrder struct {
 
 func (x *BatchOrder) Reset() {
 	*x = BatchOrder{}
-	mi := &file_waybill_v1_label_service_proto_msgTypes[3]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[4]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -259,7 +400,7 @@ func (x *BatchOrder) String() string {
 func (*BatchOrder) ProtoMessage() {}
 
 func (x *BatchOrder) ProtoReflect() protoreflect.Message {
-	mi := &file_waybill_v1_label_service_proto_msgTypes[3]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[4]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -272,7 +413,7 @@ func (x *BatchOrder) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BatchOrder.ProtoReflect.Descriptor instead.
 func (*BatchOrder) Descriptor() ([]byte, []int) {
-	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{3}
+	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{4}
 }
 
 func (x *BatchOrder) GetRequestId() string {
@@ -300,7 +441,7 @@ type BatchCreateLabelsResponse struct {
 
 func (x *BatchCreateLabelsResponse) Reset() {
 	*x = BatchCreateLabelsResponse{}
-	mi := &file_waybill_v1_label_service_proto_msgTypes[4]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[5]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -312,7 +453,7 @@ func (x *BatchCreateLabelsResponse) String() string {
 func (*BatchCreateLabelsResponse) ProtoMessage() {}
 
 func (x *BatchCreateLabelsResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_waybill_v1_label_service_proto_msgTypes[4]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[5]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -325,7 +466,7 @@ func (x *BatchCreateLabelsResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BatchCreateLabelsResponse.ProtoReflect.Descriptor instead.
 func (*BatchCreateLabelsResponse) Descriptor() ([]byte, []int) {
-	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{4}
+	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{5}
 }
 
 func (x *BatchCreateLabelsResponse) GetResults() []*BatchResult {
@@ -344,6 +485,7 @@ type BatchResult struct {
 	//	*BatchResult_Label
 	//	*BatchResult_Intent
 	//	*BatchResult_Error
+	//	*BatchResult_Check
 	Result        isBatchResult_Result `protobuf_oneof:"result"`
 	Replayed      bool                 `protobuf:"varint,5,opt,name=replayed,proto3" json:"replayed,omitempty"`
 	unknownFields protoimpl.UnknownFields
@@ -352,7 +494,7 @@ type BatchResult struct {
 
 func (x *BatchResult) Reset() {
 	*x = BatchResult{}
-	mi := &file_waybill_v1_label_service_proto_msgTypes[5]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[6]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -364,7 +506,7 @@ func (x *BatchResult) String() string {
 func (*BatchResult) ProtoMessage() {}
 
 func (x *BatchResult) ProtoReflect() protoreflect.Message {
-	mi := &file_waybill_v1_label_service_proto_msgTypes[5]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[6]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -377,7 +519,7 @@ func (x *BatchResult) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use BatchResult.ProtoReflect.Descriptor instead.
 func (*BatchResult) Descriptor() ([]byte, []int) {
-	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{5}
+	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{6}
 }
 
 func (x *BatchResult) GetRequestId() string {
@@ -421,6 +563,15 @@ func (x *BatchResult) GetError() *Status {
 	return nil
 }
 
+func (x *BatchResult) GetCheck() *Check {
+	if x != nil {
+		if x, ok := x.Result.(*BatchResult_Check); ok {
+			return x.Check
+		}
+	}
+	return nil
+}
+
 func (x *BatchResult) GetReplayed() bool {
 	if x != nil {
 		return x.Replayed
@@ -445,11 +596,17 @@ type BatchResult_Error struct {
 	Error *Status `protobuf:"bytes,4,opt,name=error,proto3,oneof"`
 }
 
+type BatchResult_Check struct {
+	Check *Check `protobuf:"bytes,6,opt,name=check,proto3,oneof"`
+}
+
 func (*BatchResult_Label) isBatchResult_Result() {}
 
 func (*BatchResult_Intent) isBatchResult_Result() {}
 
 func (*BatchResult_Error) isBatchResult_Result() {}
+
+func (*BatchResult_Check) isBatchResult_Result() {}
 
 // An error. It has the same encoding as google.rpc.Status.
 type Status struct {
@@ -464,7 +621,7 @@ type Status struct {
 
 func (x *Status) Reset() {
 	*x = Status{}
-	mi := &file_waybill_v1_label_service_proto_msgTypes[6]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[7]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -476,7 +633,7 @@ func (x *Status) String() string {
 func (*Status) ProtoMessage() {}
 
 func (x *Status) ProtoReflect() protoreflect.Message {
-	mi := &file_waybill_v1_label_service_proto_msgTypes[6]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[7]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -489,7 +646,7 @@ func (x *Status) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use Status.ProtoReflect.Descriptor instead.
 func (*Status) Descriptor() ([]byte, []int) {
-	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{6}
+	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{7}
 }
 
 func (x *Status) GetCode() int32 {
@@ -527,7 +684,7 @@ type GetIntentRequest struct {
 
 func (x *GetIntentRequest) Reset() {
 	*x = GetIntentRequest{}
-	mi := &file_waybill_v1_label_service_proto_msgTypes[7]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[8]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -539,7 +696,7 @@ func (x *GetIntentRequest) String() string {
 func (*GetIntentRequest) ProtoMessage() {}
 
 func (x *GetIntentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_waybill_v1_label_service_proto_msgTypes[7]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[8]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -552,7 +709,7 @@ func (x *GetIntentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetIntentRequest.ProtoReflect.Descriptor instead.
 func (*GetIntentRequest) Descriptor() ([]byte, []int) {
-	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{7}
+	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{8}
 }
 
 func (x *GetIntentRequest) GetKey() isGetIntentRequest_Key {
@@ -607,7 +764,7 @@ type GetIntentResponse struct {
 
 func (x *GetIntentResponse) Reset() {
 	*x = GetIntentResponse{}
-	mi := &file_waybill_v1_label_service_proto_msgTypes[8]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[9]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -619,7 +776,7 @@ func (x *GetIntentResponse) String() string {
 func (*GetIntentResponse) ProtoMessage() {}
 
 func (x *GetIntentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_waybill_v1_label_service_proto_msgTypes[8]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[9]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -632,7 +789,7 @@ func (x *GetIntentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetIntentResponse.ProtoReflect.Descriptor instead.
 func (*GetIntentResponse) Descriptor() ([]byte, []int) {
-	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{8}
+	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{9}
 }
 
 func (x *GetIntentResponse) GetIntent() *Intent {
@@ -652,7 +809,7 @@ type GetOrderRequest struct {
 
 func (x *GetOrderRequest) Reset() {
 	*x = GetOrderRequest{}
-	mi := &file_waybill_v1_label_service_proto_msgTypes[9]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[10]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -664,7 +821,7 @@ func (x *GetOrderRequest) String() string {
 func (*GetOrderRequest) ProtoMessage() {}
 
 func (x *GetOrderRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_waybill_v1_label_service_proto_msgTypes[9]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[10]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -677,7 +834,7 @@ func (x *GetOrderRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOrderRequest.ProtoReflect.Descriptor instead.
 func (*GetOrderRequest) Descriptor() ([]byte, []int) {
-	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{9}
+	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{10}
 }
 
 func (x *GetOrderRequest) GetIntentId() string {
@@ -705,7 +862,7 @@ type GetOrderResponse struct {
 
 func (x *GetOrderResponse) Reset() {
 	*x = GetOrderResponse{}
-	mi := &file_waybill_v1_label_service_proto_msgTypes[10]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[11]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -717,7 +874,7 @@ func (x *GetOrderResponse) String() string {
 func (*GetOrderResponse) ProtoMessage() {}
 
 func (x *GetOrderResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_waybill_v1_label_service_proto_msgTypes[10]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[11]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -730,7 +887,7 @@ func (x *GetOrderResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetOrderResponse.ProtoReflect.Descriptor instead.
 func (*GetOrderResponse) Descriptor() ([]byte, []int) {
-	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{10}
+	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{11}
 }
 
 func (x *GetOrderResponse) GetIntentId() string {
@@ -771,7 +928,7 @@ type CancelIntentRequest struct {
 
 func (x *CancelIntentRequest) Reset() {
 	*x = CancelIntentRequest{}
-	mi := &file_waybill_v1_label_service_proto_msgTypes[11]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[12]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -783,7 +940,7 @@ func (x *CancelIntentRequest) String() string {
 func (*CancelIntentRequest) ProtoMessage() {}
 
 func (x *CancelIntentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_waybill_v1_label_service_proto_msgTypes[11]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[12]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -796,7 +953,7 @@ func (x *CancelIntentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelIntentRequest.ProtoReflect.Descriptor instead.
 func (*CancelIntentRequest) Descriptor() ([]byte, []int) {
-	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{11}
+	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{12}
 }
 
 func (x *CancelIntentRequest) GetIntentId() string {
@@ -817,7 +974,7 @@ type CancelIntentResponse struct {
 
 func (x *CancelIntentResponse) Reset() {
 	*x = CancelIntentResponse{}
-	mi := &file_waybill_v1_label_service_proto_msgTypes[12]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[13]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -829,7 +986,7 @@ func (x *CancelIntentResponse) String() string {
 func (*CancelIntentResponse) ProtoMessage() {}
 
 func (x *CancelIntentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_waybill_v1_label_service_proto_msgTypes[12]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[13]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -842,7 +999,7 @@ func (x *CancelIntentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use CancelIntentResponse.ProtoReflect.Descriptor instead.
 func (*CancelIntentResponse) Descriptor() ([]byte, []int) {
-	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{12}
+	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{13}
 }
 
 func (x *CancelIntentResponse) GetIntent() *Intent {
@@ -862,7 +1019,7 @@ type GetLabelRequest struct {
 
 func (x *GetLabelRequest) Reset() {
 	*x = GetLabelRequest{}
-	mi := &file_waybill_v1_label_service_proto_msgTypes[13]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[14]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -874,7 +1031,7 @@ func (x *GetLabelRequest) String() string {
 func (*GetLabelRequest) ProtoMessage() {}
 
 func (x *GetLabelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_waybill_v1_label_service_proto_msgTypes[13]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[14]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -887,7 +1044,7 @@ func (x *GetLabelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLabelRequest.ProtoReflect.Descriptor instead.
 func (*GetLabelRequest) Descriptor() ([]byte, []int) {
-	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{13}
+	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{14}
 }
 
 func (x *GetLabelRequest) GetLabelId() string {
@@ -907,7 +1064,7 @@ type GetLabelResponse struct {
 
 func (x *GetLabelResponse) Reset() {
 	*x = GetLabelResponse{}
-	mi := &file_waybill_v1_label_service_proto_msgTypes[14]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[15]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -919,7 +1076,7 @@ func (x *GetLabelResponse) String() string {
 func (*GetLabelResponse) ProtoMessage() {}
 
 func (x *GetLabelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_waybill_v1_label_service_proto_msgTypes[14]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[15]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -932,7 +1089,7 @@ func (x *GetLabelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetLabelResponse.ProtoReflect.Descriptor instead.
 func (*GetLabelResponse) Descriptor() ([]byte, []int) {
-	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{14}
+	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{15}
 }
 
 func (x *GetLabelResponse) GetLabel() *Label {
@@ -956,7 +1113,7 @@ type GetDocumentRequest struct {
 
 func (x *GetDocumentRequest) Reset() {
 	*x = GetDocumentRequest{}
-	mi := &file_waybill_v1_label_service_proto_msgTypes[15]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[16]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -968,7 +1125,7 @@ func (x *GetDocumentRequest) String() string {
 func (*GetDocumentRequest) ProtoMessage() {}
 
 func (x *GetDocumentRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_waybill_v1_label_service_proto_msgTypes[15]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[16]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -981,7 +1138,7 @@ func (x *GetDocumentRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetDocumentRequest.ProtoReflect.Descriptor instead.
 func (*GetDocumentRequest) Descriptor() ([]byte, []int) {
-	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{15}
+	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{16}
 }
 
 func (x *GetDocumentRequest) GetLabelId() string {
@@ -1019,7 +1176,7 @@ type GetDocumentResponse struct {
 
 func (x *GetDocumentResponse) Reset() {
 	*x = GetDocumentResponse{}
-	mi := &file_waybill_v1_label_service_proto_msgTypes[16]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[17]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1031,7 +1188,7 @@ func (x *GetDocumentResponse) String() string {
 func (*GetDocumentResponse) ProtoMessage() {}
 
 func (x *GetDocumentResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_waybill_v1_label_service_proto_msgTypes[16]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[17]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1044,7 +1201,7 @@ func (x *GetDocumentResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use GetDocumentResponse.ProtoReflect.Descriptor instead.
 func (*GetDocumentResponse) Descriptor() ([]byte, []int) {
-	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{16}
+	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{17}
 }
 
 func (x *GetDocumentResponse) GetDocument() *Document {
@@ -1078,7 +1235,7 @@ type VoidLabelRequest struct {
 
 func (x *VoidLabelRequest) Reset() {
 	*x = VoidLabelRequest{}
-	mi := &file_waybill_v1_label_service_proto_msgTypes[17]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[18]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1090,7 +1247,7 @@ func (x *VoidLabelRequest) String() string {
 func (*VoidLabelRequest) ProtoMessage() {}
 
 func (x *VoidLabelRequest) ProtoReflect() protoreflect.Message {
-	mi := &file_waybill_v1_label_service_proto_msgTypes[17]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[18]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1103,7 +1260,7 @@ func (x *VoidLabelRequest) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VoidLabelRequest.ProtoReflect.Descriptor instead.
 func (*VoidLabelRequest) Descriptor() ([]byte, []int) {
-	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{17}
+	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{18}
 }
 
 func (x *VoidLabelRequest) GetLabelId() string {
@@ -1123,7 +1280,7 @@ type VoidLabelResponse struct {
 
 func (x *VoidLabelResponse) Reset() {
 	*x = VoidLabelResponse{}
-	mi := &file_waybill_v1_label_service_proto_msgTypes[18]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[19]
 	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 	ms.StoreMessageInfo(mi)
 }
@@ -1135,7 +1292,7 @@ func (x *VoidLabelResponse) String() string {
 func (*VoidLabelResponse) ProtoMessage() {}
 
 func (x *VoidLabelResponse) ProtoReflect() protoreflect.Message {
-	mi := &file_waybill_v1_label_service_proto_msgTypes[18]
+	mi := &file_waybill_v1_label_service_proto_msgTypes[19]
 	if x != nil {
 		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
 		if ms.LoadMessageInfo() == nil {
@@ -1148,7 +1305,7 @@ func (x *VoidLabelResponse) ProtoReflect() protoreflect.Message {
 
 // Deprecated: Use VoidLabelResponse.ProtoReflect.Descriptor instead.
 func (*VoidLabelResponse) Descriptor() ([]byte, []int) {
-	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{18}
+	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{19}
 }
 
 func (x *VoidLabelResponse) GetLabel() *Label {
@@ -1156,6 +1313,140 @@ func (x *VoidLabelResponse) GetLabel() *Label {
 		return x.Label
 	}
 	return nil
+}
+
+// A choice that cannot take the shipment.
+type Check_Skipped struct {
+	state   protoimpl.MessageState `protogen:"open.v1"`
+	Carrier string                 `protobuf:"bytes,1,opt,name=carrier,proto3" json:"carrier,omitempty"`
+	Service string                 `protobuf:"bytes,2,opt,name=service,proto3" json:"service,omitempty"`
+	// A code such as `unsuitable_shipment`.
+	Reason string `protobuf:"bytes,3,opt,name=reason,proto3" json:"reason,omitempty"`
+	// A JSON pointer to the field that the choice cannot take, followed by its problem. The text may change.
+	Detail        string `protobuf:"bytes,4,opt,name=detail,proto3" json:"detail,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Check_Skipped) Reset() {
+	*x = Check_Skipped{}
+	mi := &file_waybill_v1_label_service_proto_msgTypes[20]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Check_Skipped) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Check_Skipped) ProtoMessage() {}
+
+func (x *Check_Skipped) ProtoReflect() protoreflect.Message {
+	mi := &file_waybill_v1_label_service_proto_msgTypes[20]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Check_Skipped.ProtoReflect.Descriptor instead.
+func (*Check_Skipped) Descriptor() ([]byte, []int) {
+	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{2, 0}
+}
+
+func (x *Check_Skipped) GetCarrier() string {
+	if x != nil {
+		return x.Carrier
+	}
+	return ""
+}
+
+func (x *Check_Skipped) GetService() string {
+	if x != nil {
+		return x.Service
+	}
+	return ""
+}
+
+func (x *Check_Skipped) GetReason() string {
+	if x != nil {
+		return x.Reason
+	}
+	return ""
+}
+
+func (x *Check_Skipped) GetDetail() string {
+	if x != nil {
+		return x.Detail
+	}
+	return ""
+}
+
+// A likely mistake that would not prevent the purchase.
+type Check_Warning struct {
+	state protoimpl.MessageState `protogen:"open.v1"`
+	// A code such as `postal_code_mismatch`.
+	Code string `protobuf:"bytes,1,opt,name=code,proto3" json:"code,omitempty"`
+	// The field of the order, as a JSON pointer such as `/ship_to/postal_code`.
+	Pointer       string `protobuf:"bytes,2,opt,name=pointer,proto3" json:"pointer,omitempty"`
+	Detail        string `protobuf:"bytes,3,opt,name=detail,proto3" json:"detail,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
+}
+
+func (x *Check_Warning) Reset() {
+	*x = Check_Warning{}
+	mi := &file_waybill_v1_label_service_proto_msgTypes[21]
+	ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+	ms.StoreMessageInfo(mi)
+}
+
+func (x *Check_Warning) String() string {
+	return protoimpl.X.MessageStringOf(x)
+}
+
+func (*Check_Warning) ProtoMessage() {}
+
+func (x *Check_Warning) ProtoReflect() protoreflect.Message {
+	mi := &file_waybill_v1_label_service_proto_msgTypes[21]
+	if x != nil {
+		ms := protoimpl.X.MessageStateOf(protoimpl.Pointer(x))
+		if ms.LoadMessageInfo() == nil {
+			ms.StoreMessageInfo(mi)
+		}
+		return ms
+	}
+	return mi.MessageOf(x)
+}
+
+// Deprecated: Use Check_Warning.ProtoReflect.Descriptor instead.
+func (*Check_Warning) Descriptor() ([]byte, []int) {
+	return file_waybill_v1_label_service_proto_rawDescGZIP(), []int{2, 1}
+}
+
+func (x *Check_Warning) GetCode() string {
+	if x != nil {
+		return x.Code
+	}
+	return ""
+}
+
+func (x *Check_Warning) GetPointer() string {
+	if x != nil {
+		return x.Pointer
+	}
+	return ""
+}
+
+func (x *Check_Warning) GetDetail() string {
+	if x != nil {
+		return x.Detail
+	}
+	return ""
 }
 
 var File_waybill_v1_label_service_proto protoreflect.FileDescriptor
@@ -1168,28 +1459,52 @@ const file_waybill_v1_label_service_proto_rawDesc = "" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12'\n" +
 	"\x05order\x18\x02 \x01(\v2\x11.waybill.v1.OrderR\x05order\x12-\n" +
-	"\x12return_immediately\x18\x03 \x01(\bR\x11returnImmediately\"\x9b\x01\n" +
+	"\x12return_immediately\x18\x03 \x01(\bR\x11returnImmediately\"\xc6\x01\n" +
 	"\x13CreateLabelResponse\x12)\n" +
 	"\x05label\x18\x01 \x01(\v2\x11.waybill.v1.LabelH\x00R\x05label\x123\n" +
-	"\x06intent\x18\x02 \x01(\v2\x19.waybill.v1.PendingIntentH\x00R\x06intent\x12\x1a\n" +
+	"\x06intent\x18\x02 \x01(\v2\x19.waybill.v1.PendingIntentH\x00R\x06intent\x12)\n" +
+	"\x05check\x18\x04 \x01(\v2\x11.waybill.v1.CheckH\x00R\x05check\x12\x1a\n" +
 	"\breplayed\x18\x03 \x01(\bR\breplayedB\b\n" +
-	"\x06result\"y\n" +
+	"\x06result\"\x8f\x04\n" +
+	"\x05Check\x12\x19\n" +
+	"\border_id\x18\x01 \x01(\tR\aorderId\x12\x12\n" +
+	"\x04shop\x18\x02 \x01(\tR\x04shop\x12\x1b\n" +
+	"\tparcel_no\x18\x03 \x01(\x05R\bparcelNo\x12#\n" +
+	"\rlabel_version\x18\x04 \x01(\x05R\flabelVersion\x12,\n" +
+	"\achoices\x18\x05 \x03(\v2\x12.waybill.v1.ChoiceR\achoices\x123\n" +
+	"\askipped\x18\x06 \x03(\v2\x19.waybill.v1.Check.SkippedR\askipped\x12\x1e\n" +
+	"\n" +
+	"normalized\x18\a \x03(\tR\n" +
+	"normalized\x125\n" +
+	"\bwarnings\x18\b \x03(\v2\x19.waybill.v1.Check.WarningR\bwarnings\x12\x1b\n" +
+	"\tintent_id\x18\t \x01(\tR\bintentId\x1am\n" +
+	"\aSkipped\x12\x18\n" +
+	"\acarrier\x18\x01 \x01(\tR\acarrier\x12\x18\n" +
+	"\aservice\x18\x02 \x01(\tR\aservice\x12\x16\n" +
+	"\x06reason\x18\x03 \x01(\tR\x06reason\x12\x16\n" +
+	"\x06detail\x18\x04 \x01(\tR\x06detail\x1aO\n" +
+	"\aWarning\x12\x12\n" +
+	"\x04code\x18\x01 \x01(\tR\x04code\x12\x18\n" +
+	"\apointer\x18\x02 \x01(\tR\apointer\x12\x16\n" +
+	"\x06detail\x18\x03 \x01(\tR\x06detail\"\x9e\x01\n" +
 	"\x18BatchCreateLabelsRequest\x12.\n" +
 	"\x06orders\x18\x01 \x03(\v2\x16.waybill.v1.BatchOrderR\x06orders\x12-\n" +
-	"\x12return_immediately\x18\x02 \x01(\bR\x11returnImmediately\"T\n" +
+	"\x12return_immediately\x18\x02 \x01(\bR\x11returnImmediately\x12#\n" +
+	"\rvalidate_only\x18\x03 \x01(\bR\fvalidateOnly\"T\n" +
 	"\n" +
 	"BatchOrder\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12'\n" +
 	"\x05order\x18\x02 \x01(\v2\x11.waybill.v1.OrderR\x05order\"N\n" +
 	"\x19BatchCreateLabelsResponse\x121\n" +
-	"\aresults\x18\x01 \x03(\v2\x17.waybill.v1.BatchResultR\aresults\"\xde\x01\n" +
+	"\aresults\x18\x01 \x03(\v2\x17.waybill.v1.BatchResultR\aresults\"\x89\x02\n" +
 	"\vBatchResult\x12\x1d\n" +
 	"\n" +
 	"request_id\x18\x01 \x01(\tR\trequestId\x12)\n" +
 	"\x05label\x18\x02 \x01(\v2\x11.waybill.v1.LabelH\x00R\x05label\x123\n" +
 	"\x06intent\x18\x03 \x01(\v2\x19.waybill.v1.PendingIntentH\x00R\x06intent\x12*\n" +
-	"\x05error\x18\x04 \x01(\v2\x12.waybill.v1.StatusH\x00R\x05error\x12\x1a\n" +
+	"\x05error\x18\x04 \x01(\v2\x12.waybill.v1.StatusH\x00R\x05error\x12)\n" +
+	"\x05check\x18\x06 \x01(\v2\x11.waybill.v1.CheckH\x00R\x05check\x12\x1a\n" +
 	"\breplayed\x18\x05 \x01(\bR\breplayedB\b\n" +
 	"\x06result\"f\n" +
 	"\x06Status\x12\x12\n" +
@@ -1257,74 +1572,83 @@ func file_waybill_v1_label_service_proto_rawDescGZIP() []byte {
 	return file_waybill_v1_label_service_proto_rawDescData
 }
 
-var file_waybill_v1_label_service_proto_msgTypes = make([]protoimpl.MessageInfo, 19)
+var file_waybill_v1_label_service_proto_msgTypes = make([]protoimpl.MessageInfo, 22)
 var file_waybill_v1_label_service_proto_goTypes = []any{
 	(*CreateLabelRequest)(nil),        // 0: waybill.v1.CreateLabelRequest
 	(*CreateLabelResponse)(nil),       // 1: waybill.v1.CreateLabelResponse
-	(*BatchCreateLabelsRequest)(nil),  // 2: waybill.v1.BatchCreateLabelsRequest
-	(*BatchOrder)(nil),                // 3: waybill.v1.BatchOrder
-	(*BatchCreateLabelsResponse)(nil), // 4: waybill.v1.BatchCreateLabelsResponse
-	(*BatchResult)(nil),               // 5: waybill.v1.BatchResult
-	(*Status)(nil),                    // 6: waybill.v1.Status
-	(*GetIntentRequest)(nil),          // 7: waybill.v1.GetIntentRequest
-	(*GetIntentResponse)(nil),         // 8: waybill.v1.GetIntentResponse
-	(*GetOrderRequest)(nil),           // 9: waybill.v1.GetOrderRequest
-	(*GetOrderResponse)(nil),          // 10: waybill.v1.GetOrderResponse
-	(*CancelIntentRequest)(nil),       // 11: waybill.v1.CancelIntentRequest
-	(*CancelIntentResponse)(nil),      // 12: waybill.v1.CancelIntentResponse
-	(*GetLabelRequest)(nil),           // 13: waybill.v1.GetLabelRequest
-	(*GetLabelResponse)(nil),          // 14: waybill.v1.GetLabelResponse
-	(*GetDocumentRequest)(nil),        // 15: waybill.v1.GetDocumentRequest
-	(*GetDocumentResponse)(nil),       // 16: waybill.v1.GetDocumentResponse
-	(*VoidLabelRequest)(nil),          // 17: waybill.v1.VoidLabelRequest
-	(*VoidLabelResponse)(nil),         // 18: waybill.v1.VoidLabelResponse
-	(*Order)(nil),                     // 19: waybill.v1.Order
-	(*Label)(nil),                     // 20: waybill.v1.Label
-	(*PendingIntent)(nil),             // 21: waybill.v1.PendingIntent
-	(*anypb.Any)(nil),                 // 22: google.protobuf.Any
-	(*Intent)(nil),                    // 23: waybill.v1.Intent
-	(*Document)(nil),                  // 24: waybill.v1.Document
+	(*Check)(nil),                     // 2: waybill.v1.Check
+	(*BatchCreateLabelsRequest)(nil),  // 3: waybill.v1.BatchCreateLabelsRequest
+	(*BatchOrder)(nil),                // 4: waybill.v1.BatchOrder
+	(*BatchCreateLabelsResponse)(nil), // 5: waybill.v1.BatchCreateLabelsResponse
+	(*BatchResult)(nil),               // 6: waybill.v1.BatchResult
+	(*Status)(nil),                    // 7: waybill.v1.Status
+	(*GetIntentRequest)(nil),          // 8: waybill.v1.GetIntentRequest
+	(*GetIntentResponse)(nil),         // 9: waybill.v1.GetIntentResponse
+	(*GetOrderRequest)(nil),           // 10: waybill.v1.GetOrderRequest
+	(*GetOrderResponse)(nil),          // 11: waybill.v1.GetOrderResponse
+	(*CancelIntentRequest)(nil),       // 12: waybill.v1.CancelIntentRequest
+	(*CancelIntentResponse)(nil),      // 13: waybill.v1.CancelIntentResponse
+	(*GetLabelRequest)(nil),           // 14: waybill.v1.GetLabelRequest
+	(*GetLabelResponse)(nil),          // 15: waybill.v1.GetLabelResponse
+	(*GetDocumentRequest)(nil),        // 16: waybill.v1.GetDocumentRequest
+	(*GetDocumentResponse)(nil),       // 17: waybill.v1.GetDocumentResponse
+	(*VoidLabelRequest)(nil),          // 18: waybill.v1.VoidLabelRequest
+	(*VoidLabelResponse)(nil),         // 19: waybill.v1.VoidLabelResponse
+	(*Check_Skipped)(nil),             // 20: waybill.v1.Check.Skipped
+	(*Check_Warning)(nil),             // 21: waybill.v1.Check.Warning
+	(*Order)(nil),                     // 22: waybill.v1.Order
+	(*Label)(nil),                     // 23: waybill.v1.Label
+	(*PendingIntent)(nil),             // 24: waybill.v1.PendingIntent
+	(*Choice)(nil),                    // 25: waybill.v1.Choice
+	(*anypb.Any)(nil),                 // 26: google.protobuf.Any
+	(*Intent)(nil),                    // 27: waybill.v1.Intent
+	(*Document)(nil),                  // 28: waybill.v1.Document
 }
 var file_waybill_v1_label_service_proto_depIdxs = []int32{
-	19, // 0: waybill.v1.CreateLabelRequest.order:type_name -> waybill.v1.Order
-	20, // 1: waybill.v1.CreateLabelResponse.label:type_name -> waybill.v1.Label
-	21, // 2: waybill.v1.CreateLabelResponse.intent:type_name -> waybill.v1.PendingIntent
-	3,  // 3: waybill.v1.BatchCreateLabelsRequest.orders:type_name -> waybill.v1.BatchOrder
-	19, // 4: waybill.v1.BatchOrder.order:type_name -> waybill.v1.Order
-	5,  // 5: waybill.v1.BatchCreateLabelsResponse.results:type_name -> waybill.v1.BatchResult
-	20, // 6: waybill.v1.BatchResult.label:type_name -> waybill.v1.Label
-	21, // 7: waybill.v1.BatchResult.intent:type_name -> waybill.v1.PendingIntent
-	6,  // 8: waybill.v1.BatchResult.error:type_name -> waybill.v1.Status
-	22, // 9: waybill.v1.Status.details:type_name -> google.protobuf.Any
-	23, // 10: waybill.v1.GetIntentResponse.intent:type_name -> waybill.v1.Intent
-	19, // 11: waybill.v1.GetOrderResponse.order:type_name -> waybill.v1.Order
-	23, // 12: waybill.v1.CancelIntentResponse.intent:type_name -> waybill.v1.Intent
-	20, // 13: waybill.v1.GetLabelResponse.label:type_name -> waybill.v1.Label
-	24, // 14: waybill.v1.GetDocumentResponse.document:type_name -> waybill.v1.Document
-	24, // 15: waybill.v1.GetDocumentResponse.forms:type_name -> waybill.v1.Document
-	24, // 16: waybill.v1.GetDocumentResponse.other_forms:type_name -> waybill.v1.Document
-	20, // 17: waybill.v1.VoidLabelResponse.label:type_name -> waybill.v1.Label
-	0,  // 18: waybill.v1.LabelService.CreateLabel:input_type -> waybill.v1.CreateLabelRequest
-	2,  // 19: waybill.v1.LabelService.BatchCreateLabels:input_type -> waybill.v1.BatchCreateLabelsRequest
-	7,  // 20: waybill.v1.LabelService.GetIntent:input_type -> waybill.v1.GetIntentRequest
-	9,  // 21: waybill.v1.LabelService.GetOrder:input_type -> waybill.v1.GetOrderRequest
-	11, // 22: waybill.v1.LabelService.CancelIntent:input_type -> waybill.v1.CancelIntentRequest
-	13, // 23: waybill.v1.LabelService.GetLabel:input_type -> waybill.v1.GetLabelRequest
-	15, // 24: waybill.v1.LabelService.GetDocument:input_type -> waybill.v1.GetDocumentRequest
-	17, // 25: waybill.v1.LabelService.VoidLabel:input_type -> waybill.v1.VoidLabelRequest
-	1,  // 26: waybill.v1.LabelService.CreateLabel:output_type -> waybill.v1.CreateLabelResponse
-	4,  // 27: waybill.v1.LabelService.BatchCreateLabels:output_type -> waybill.v1.BatchCreateLabelsResponse
-	8,  // 28: waybill.v1.LabelService.GetIntent:output_type -> waybill.v1.GetIntentResponse
-	10, // 29: waybill.v1.LabelService.GetOrder:output_type -> waybill.v1.GetOrderResponse
-	12, // 30: waybill.v1.LabelService.CancelIntent:output_type -> waybill.v1.CancelIntentResponse
-	14, // 31: waybill.v1.LabelService.GetLabel:output_type -> waybill.v1.GetLabelResponse
-	16, // 32: waybill.v1.LabelService.GetDocument:output_type -> waybill.v1.GetDocumentResponse
-	18, // 33: waybill.v1.LabelService.VoidLabel:output_type -> waybill.v1.VoidLabelResponse
-	26, // [26:34] is the sub-list for method output_type
-	18, // [18:26] is the sub-list for method input_type
-	18, // [18:18] is the sub-list for extension type_name
-	18, // [18:18] is the sub-list for extension extendee
-	0,  // [0:18] is the sub-list for field type_name
+	22, // 0: waybill.v1.CreateLabelRequest.order:type_name -> waybill.v1.Order
+	23, // 1: waybill.v1.CreateLabelResponse.label:type_name -> waybill.v1.Label
+	24, // 2: waybill.v1.CreateLabelResponse.intent:type_name -> waybill.v1.PendingIntent
+	2,  // 3: waybill.v1.CreateLabelResponse.check:type_name -> waybill.v1.Check
+	25, // 4: waybill.v1.Check.choices:type_name -> waybill.v1.Choice
+	20, // 5: waybill.v1.Check.skipped:type_name -> waybill.v1.Check.Skipped
+	21, // 6: waybill.v1.Check.warnings:type_name -> waybill.v1.Check.Warning
+	4,  // 7: waybill.v1.BatchCreateLabelsRequest.orders:type_name -> waybill.v1.BatchOrder
+	22, // 8: waybill.v1.BatchOrder.order:type_name -> waybill.v1.Order
+	6,  // 9: waybill.v1.BatchCreateLabelsResponse.results:type_name -> waybill.v1.BatchResult
+	23, // 10: waybill.v1.BatchResult.label:type_name -> waybill.v1.Label
+	24, // 11: waybill.v1.BatchResult.intent:type_name -> waybill.v1.PendingIntent
+	7,  // 12: waybill.v1.BatchResult.error:type_name -> waybill.v1.Status
+	2,  // 13: waybill.v1.BatchResult.check:type_name -> waybill.v1.Check
+	26, // 14: waybill.v1.Status.details:type_name -> google.protobuf.Any
+	27, // 15: waybill.v1.GetIntentResponse.intent:type_name -> waybill.v1.Intent
+	22, // 16: waybill.v1.GetOrderResponse.order:type_name -> waybill.v1.Order
+	27, // 17: waybill.v1.CancelIntentResponse.intent:type_name -> waybill.v1.Intent
+	23, // 18: waybill.v1.GetLabelResponse.label:type_name -> waybill.v1.Label
+	28, // 19: waybill.v1.GetDocumentResponse.document:type_name -> waybill.v1.Document
+	28, // 20: waybill.v1.GetDocumentResponse.forms:type_name -> waybill.v1.Document
+	28, // 21: waybill.v1.GetDocumentResponse.other_forms:type_name -> waybill.v1.Document
+	23, // 22: waybill.v1.VoidLabelResponse.label:type_name -> waybill.v1.Label
+	0,  // 23: waybill.v1.LabelService.CreateLabel:input_type -> waybill.v1.CreateLabelRequest
+	3,  // 24: waybill.v1.LabelService.BatchCreateLabels:input_type -> waybill.v1.BatchCreateLabelsRequest
+	8,  // 25: waybill.v1.LabelService.GetIntent:input_type -> waybill.v1.GetIntentRequest
+	10, // 26: waybill.v1.LabelService.GetOrder:input_type -> waybill.v1.GetOrderRequest
+	12, // 27: waybill.v1.LabelService.CancelIntent:input_type -> waybill.v1.CancelIntentRequest
+	14, // 28: waybill.v1.LabelService.GetLabel:input_type -> waybill.v1.GetLabelRequest
+	16, // 29: waybill.v1.LabelService.GetDocument:input_type -> waybill.v1.GetDocumentRequest
+	18, // 30: waybill.v1.LabelService.VoidLabel:input_type -> waybill.v1.VoidLabelRequest
+	1,  // 31: waybill.v1.LabelService.CreateLabel:output_type -> waybill.v1.CreateLabelResponse
+	5,  // 32: waybill.v1.LabelService.BatchCreateLabels:output_type -> waybill.v1.BatchCreateLabelsResponse
+	9,  // 33: waybill.v1.LabelService.GetIntent:output_type -> waybill.v1.GetIntentResponse
+	11, // 34: waybill.v1.LabelService.GetOrder:output_type -> waybill.v1.GetOrderResponse
+	13, // 35: waybill.v1.LabelService.CancelIntent:output_type -> waybill.v1.CancelIntentResponse
+	15, // 36: waybill.v1.LabelService.GetLabel:output_type -> waybill.v1.GetLabelResponse
+	17, // 37: waybill.v1.LabelService.GetDocument:output_type -> waybill.v1.GetDocumentResponse
+	19, // 38: waybill.v1.LabelService.VoidLabel:output_type -> waybill.v1.VoidLabelResponse
+	31, // [31:39] is the sub-list for method output_type
+	23, // [23:31] is the sub-list for method input_type
+	23, // [23:23] is the sub-list for extension type_name
+	23, // [23:23] is the sub-list for extension extendee
+	0,  // [0:23] is the sub-list for field type_name
 }
 
 func init() { file_waybill_v1_label_service_proto_init() }
@@ -1338,13 +1662,15 @@ func file_waybill_v1_label_service_proto_init() {
 	file_waybill_v1_label_service_proto_msgTypes[1].OneofWrappers = []any{
 		(*CreateLabelResponse_Label)(nil),
 		(*CreateLabelResponse_Intent)(nil),
+		(*CreateLabelResponse_Check)(nil),
 	}
-	file_waybill_v1_label_service_proto_msgTypes[5].OneofWrappers = []any{
+	file_waybill_v1_label_service_proto_msgTypes[6].OneofWrappers = []any{
 		(*BatchResult_Label)(nil),
 		(*BatchResult_Intent)(nil),
 		(*BatchResult_Error)(nil),
+		(*BatchResult_Check)(nil),
 	}
-	file_waybill_v1_label_service_proto_msgTypes[7].OneofWrappers = []any{
+	file_waybill_v1_label_service_proto_msgTypes[8].OneofWrappers = []any{
 		(*GetIntentRequest_IntentId)(nil),
 		(*GetIntentRequest_RequestId)(nil),
 	}
@@ -1354,7 +1680,7 @@ func file_waybill_v1_label_service_proto_init() {
 			GoPackagePath: reflect.TypeOf(x{}).PkgPath(),
 			RawDescriptor: unsafe.Slice(unsafe.StringData(file_waybill_v1_label_service_proto_rawDesc), len(file_waybill_v1_label_service_proto_rawDesc)),
 			NumEnums:      0,
-			NumMessages:   19,
+			NumMessages:   22,
 			NumExtensions: 0,
 			NumServices:   1,
 		},

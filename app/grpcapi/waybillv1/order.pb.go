@@ -311,7 +311,8 @@ type Order struct {
 	VoidPrevious bool `protobuf:"varint,6,opt,name=void_previous,json=voidPrevious,proto3" json:"void_previous,omitempty"`
 	// The name of a carrier account. Default: the configured default.
 	Carrier string `protobuf:"bytes,7,opt,name=carrier,proto3" json:"carrier,omitempty"`
-	// Required. The service's name or code, such as `ground` or `03` at UPS. Both spellings are the same order.
+	// Required unless `method` is set. The service's name or code, such as `ground` or `03` at UPS. Both spellings are
+	// the same order.
 	Service  string    `protobuf:"bytes,8,opt,name=service,proto3" json:"service,omitempty"`
 	Failover *Failover `protobuf:"bytes,9,opt,name=failover,proto3" json:"failover,omitempty"`
 	// The price limit, in minor units of the account's currency. 0 is refused.
@@ -371,8 +372,14 @@ type Order struct {
 	ReturnAddress *Address `protobuf:"bytes,37,opt,name=return_address,json=returnAddress,proto3" json:"return_address,omitempty"`
 	// States that ship_to is correct, so that a carrier that checks addresses sells the label even if it does not know this one.
 	ShipToConfirmed bool `protobuf:"varint,38,opt,name=ship_to_confirmed,json=shipToConfirmed,proto3" json:"ship_to_confirmed,omitempty"`
-	unknownFields   protoimpl.UnknownFields
-	sizeCache       protoimpl.SizeCache
+	// The name of a shipping method in carriers.yaml. It replaces carrier, service and failover, and cannot be combined
+	// with them.
+	Method string `protobuf:"bytes,39,opt,name=method,proto3" json:"method,omitempty"`
+	// Checks the order without buying it. Waybill stores nothing and asks no carrier. The result is the error that the
+	// order would get, or else a Check. The request_id is required, and stays unused.
+	ValidateOnly  bool `protobuf:"varint,40,opt,name=validate_only,json=validateOnly,proto3" json:"validate_only,omitempty"`
+	unknownFields protoimpl.UnknownFields
+	sizeCache     protoimpl.SizeCache
 }
 
 func (x *Order) Reset() {
@@ -678,6 +685,20 @@ func (x *Order) GetReturnAddress() *Address {
 func (x *Order) GetShipToConfirmed() bool {
 	if x != nil {
 		return x.ShipToConfirmed
+	}
+	return false
+}
+
+func (x *Order) GetMethod() string {
+	if x != nil {
+		return x.Method
+	}
+	return ""
+}
+
+func (x *Order) GetValidateOnly() bool {
+	if x != nil {
+		return x.ValidateOnly
 	}
 	return false
 }
@@ -1766,7 +1787,7 @@ var File_waybill_v1_order_proto protoreflect.FileDescriptor
 const file_waybill_v1_order_proto_rawDesc = "" +
 	"\n" +
 	"\x16waybill/v1/order.proto\x12\n" +
-	"waybill.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\xf3\f\n" +
+	"waybill.v1\x1a\x1fgoogle/protobuf/timestamp.proto\"\xb0\r\n" +
 	"\x05Order\x12\x1b\n" +
 	"\border_id\x18\x01 \x01(\tH\x00R\aorderId\x12#\n" +
 	"\forder_number\x18\x02 \x01(\x03H\x00R\vorderNumber\x12\x12\n" +
@@ -1811,7 +1832,9 @@ const file_waybill_v1_order_proto_rawDesc = "" +
 	"\adry_ice\x18# \x01(\v2\x12.waybill.v1.WeightR\x06dryIce\x12\x18\n" +
 	"\aalcohol\x18$ \x01(\tR\aalcohol\x12:\n" +
 	"\x0ereturn_address\x18% \x01(\v2\x13.waybill.v1.AddressR\rreturnAddress\x12*\n" +
-	"\x11ship_to_confirmed\x18& \x01(\bR\x0fshipToConfirmed\x1a;\n" +
+	"\x11ship_to_confirmed\x18& \x01(\bR\x0fshipToConfirmed\x12\x16\n" +
+	"\x06method\x18' \x01(\tR\x06method\x12#\n" +
+	"\rvalidate_only\x18( \x01(\bR\fvalidateOnly\x1a;\n" +
 	"\rMetadataEntry\x12\x10\n" +
 	"\x03key\x18\x01 \x01(\tR\x03key\x12\x14\n" +
 	"\x05value\x18\x02 \x01(\tR\x05value:\x028\x01B\x04\n" +
