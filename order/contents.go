@@ -164,7 +164,7 @@ func (all numbers) returns(n int64) (verdicts []Verdict) {
 func (all numbers) next(n int64) Next {
 	next := Next{ParcelNo: n, LabelVersion: 1}
 	if list := all[n]; len(list) > 0 {
-		latest := list[len(list)-1]
+		latest := list.last()
 		if next.LabelVersion = int64(latest.Parcel.LabelVersion) + 1; latest.buying() {
 			next.WaitsFor = latest.ID
 		}
@@ -172,16 +172,26 @@ func (all numbers) next(n int64) Next {
 	return next
 }
 
-// replacement returns the next outbound version of a box. It has all pieces of the box's shipment, unless they have been regrouped.
+// replacement returns the next outbound version of a box.
 func (all numbers) replacement(n int64, deciding version) Next {
-	next := all.next(n)
-	regrouped := slices.ContainsFunc(deciding.numbers(), func(other int64) bool { return all[other].of(false).deciding() != deciding })
-	if !regrouped {
-		next = all.next(int64(deciding.Parcel.ParcelNo))
-		next.Pieces = deciding.Pieces
-	}
-	next.VoidPrevious = !deciding.left() && !deciding.obstacles().Has(shippable.Test)
+	first, pieces := all.shipmentOf(n)
+	next := all.next(first)
+	next.Pieces, next.VoidPrevious = pieces, !deciding.left() && !deciding.obstacles().Has(shippable.Test)
 	return next
+}
+
+// shipmentOf returns the boxes that are replaced together with a box. A shipment keeps its boxes until its label is void. After that
+// they stay together only until one of them is ordered on its own.
+func (all numbers) shipmentOf(n int64) (first int64, pieces int) {
+	outbound := all[n].of(false)
+	v, binding := outbound.latest(func(v version) bool { return v.buying() || v.label != nil && v.label.VoidState != void.Voided })
+	if !binding {
+		v = outbound.last()
+		if slices.ContainsFunc(v.numbers(), func(other int64) bool { return all[other].of(false).last() != v }) {
+			return n, 0
+		}
+	}
+	return int64(v.Parcel.ParcelNo), v.Pieces
 }
 
 // deciding returns the version that speaks for a box. It is the latest one that meets the first condition which any of them meets.
@@ -192,13 +202,22 @@ func (all versions) deciding() version {
 		func(v version) bool { return v.label != nil && !v.obstacles().Stop() },
 		version.left,
 	} {
-		for _, v := range slices.Backward(all) {
-			if condition(v) {
-				return v
-			}
+		if v, ok := all.latest(condition); ok {
+			return v
 		}
 	}
-	return all[len(all)-1]
+	return all.last()
+}
+
+func (all versions) last() version { return all[len(all)-1] }
+
+func (all versions) latest(condition func(version) bool) (version, bool) {
+	for _, v := range slices.Backward(all) {
+		if condition(v) {
+			return v, true
+		}
+	}
+	return version{}, false
 }
 
 func (v version) buying() bool { return v.label == nil && !v.State.Final() && v.CancelledBy == "" }

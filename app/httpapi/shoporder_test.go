@@ -144,7 +144,7 @@ func TestStoppingAShopsOrder(t *testing.T) {
 		o.buy(1, 3, "")
 		o.buy(4, 1, "")
 		require.Equal(t, `[true,false,false,true]`, o.read("parcels.#.may_ship"))
-		require.Equal(t, []string{"order.stop", "order.resume"}, testdb.Column[string](t, b.pool, `SELECT action FROM audit_log WHERE subject = 'a 1' ORDER BY at`))
+		require.Equal(t, []string{"order.stop", "order.resume"}, testdb.Column[string](t, b.pool, `SELECT action FROM audit_log WHERE subject = 'a 1' ORDER BY entry_id`))
 	})
 
 	t.Run("AffectsOneCallerAndOneShop", func(t *testing.T) {

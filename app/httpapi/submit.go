@@ -54,7 +54,7 @@ func refuseCheckInQuery(r *request) error {
 func (a *api) respond(w http.ResponseWriter, r *request, result order.Result) error {
 	r.intent = result.IntentID
 	replayed := result.Kind != accept.Accepted
-	if wait, ok := preferredWait(r.Header); ok && a.core.Waiting.Take() {
+	if wait, ok := preferredWait(r.Header); ok && result.Check == nil && a.core.Waiting.Take() {
 		defer a.core.Waiting.Leave()
 		w.Header().Set("Preference-Applied", "wait="+strconv.Itoa(wait))
 		if result.Unfinished() {

@@ -3,6 +3,7 @@ package parcels
 import (
 	"cmp"
 	"slices"
+	"uuid"
 
 	"github.com/stretchr/testify/require"
 
@@ -96,9 +97,24 @@ func (w *warehouse) checkBox(box order.Parcel, outbound []*version, piece int) {
 	}
 	if named.orderStopped {
 		require.Empty(w.t, where(outbound, (*version).ships), "a label of a stopped order may ship: %s", named)
-	} else if named.pieces == last(named.versions).pieces {
-		require.EqualValues(w.t, []int64{int64(named.no), int64(len(named.versions) + 1)}, []int64{box.NextReplacement.ParcelNo, box.NextReplacement.LabelVersion}, named)
+	} else if !slices.ContainsFunc(named.versions, func(v *version) bool { return v.isReturn && v.pieces > max(1, box.NextReplacement.Pieces) }) {
+		w.requireAcceptable(*box.NextReplacement, named, false) // A return with more pieces must be voided first, as the refusal says.
 	}
+	w.requireAcceptable(box.NextReturn, named, true)
+}
+
+// requireAcceptable requires that an order with the fields of a read would be accepted, unless the read says that it must wait.
+func (w *warehouse) requireAcceptable(next order.Next, of *version, isReturn bool) {
+	v := version{parcel: &parcel{shop: of.shop, order: of.order, no: int32(next.ParcelNo)}, number: int(next.LabelVersion), pieces: next.Pieces, isReturn: isReturn}
+	err := w.box.Orders.MayOrder(w.t.Context(), v.submission())
+	if next.WaitsFor != uuid.Nil() {
+		require.ErrorIs(w.t, err, accept.ErrVersionConflict, "%+v: %s", next, of)
+		return
+	}
+	require.NoError(w.t, err, "%+v: %s", next, of)
+	answers, err := w.box.Orders.Check(w.t.Context(), []accept.Submission{v.submission()})
+	require.NoError(w.t, err)
+	require.Equal(w.t, accept.Accepted, answers[0].Kind, "%+v: %s", next, of)
 }
 
 func (w *warehouse) reference(v *version) string {
