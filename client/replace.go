@@ -15,7 +15,8 @@ const (
 
 // Replacement returns r as the order that replaces the label of box r.ParcelNo, for [Client.Buy] or [Client.Order]. It sets the
 // parcel number, the version and VoidPrevious, and with them the idempotency key. It also works if the box's last order has
-// ended without a label. For a box of a multi-piece shipment, r must have the Pieces of the whole shipment.
+// ended without a label. If that order was cancelled, let a person decide first, because an operator may have stopped the parcel.
+// For a box of a multi-piece shipment, r must have the Pieces of the whole shipment.
 //
 // The change is your name for this replacement, such as the id of a support ticket. It must be the same after a restart, so do not
 // use a random value or the current time. If the box already has a replacement of that name, Replacement returns that order's

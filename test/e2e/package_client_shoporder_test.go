@@ -24,6 +24,10 @@ import (
 func buyMoveReturnCancel(ctx context.Context, c *waybill.Client, order waybill.LabelRequest, newAddress, warehouse waybill.Address) error {
 	id := order.ShopOrderID()
 	type prepare func(waybill.ShopOrder, waybill.LabelRequest, string) (waybill.LabelRequest, error)
+	mayOrderAgain := func(err error) bool { // Any other reason, such as an operator's cancellation, needs a person.
+		e, ok := errors.AsType[*waybill.Error](err)
+		return ok && slices.Contains([]string{"refused", "over_price", "paid_but_failed"}, e.Reason)
+	}
 
 	// buyFor buys the label for a named change. A refusal by the carrier is final, so each attempt has its own name.
 	buyFor := func(change string, next prepare, r waybill.LabelRequest) error {
@@ -36,14 +40,14 @@ func buyMoveReturnCancel(ctx context.Context, c *waybill.Client, order waybill.L
 			if err != nil {
 				return err
 			}
-			if _, err = c.Buy(ctx, request); !errors.Is(err, waybill.CarrierRejected) || attempt == 3 {
+			if _, err = c.Buy(ctx, request); !mayOrderAgain(err) || attempt == 3 {
 				return err
 			}
 		}
 	}
 
 	_, err := c.Buy(ctx, order)
-	if errors.Is(err, waybill.CarrierRejected) {
+	if mayOrderAgain(err) {
 		err = buyFor("first label", waybill.ShopOrder.Replacement, order)
 	}
 	if err != nil {
@@ -62,8 +66,8 @@ func buyMoveReturnCancel(ctx context.Context, c *waybill.Client, order waybill.L
 }
 
 var (
-	newAddress = waybill.Address{Name: "Ada Byron", Street1: "12 Elm Street", City: "Portland", State: "OR", PostalCode: "97205", Country: "US"}
-	ourDock    = waybill.Address{Name: "Returns", Street1: "1 Dock Road", City: "Reno", State: "NV", PostalCode: "89501", Country: "US"}
+	newAddress = waybill.Address{Name: "Ada Byron", Street1: "12 Elm Street", City: "Portland", State: "OR", PostalCode: "97205", Country: "US", Phone: "5035550100", Email: "ada@example.com"}
+	ourDock    = waybill.Address{Name: "Returns", Street1: "1 Dock Road", City: "Reno", State: "NV", PostalCode: "89501", Country: "US", Phone: "7755550100", Email: "dock@example.com"}
 	twoPieces  = &waybill.Pieces{{WeightG: 900}, {WeightG: 700}}
 )
 
@@ -125,11 +129,16 @@ func TestAShopsProgramOutlastsEveryFault(t *testing.T) {
 	carriers := map[simulator.Fault]*carrierBox{}
 	for i, fault := range faults {
 		carriers[fault] = startCarrier(t, simulator.Faults{}, hooks{})
-		entries = append(entries, fmt.Sprintf("{name: %s, kind: sim, base_url: %q, account: SIM-%d, currency: USD, class: keyed, lookup_processing: 1s}",
-			fault, carriers[fault].url, i))
+		entry := fmt.Sprintf("{name: %s, kind: sim, base_url: %q, account: SIM-%d, currency: USD, class: keyed, lookup_processing: 1s}",
+			fault, carriers[fault].url, i)
+		if fault == simulator.PaidButFailed { // Only Easyship has it.
+			entry = realCarriers["easyship"].yaml(string(fault), carriers[fault].url, time.Second)
+		}
+		entries = append(entries, entry)
 	}
 	s := newStack(t, carriers[simulator.Refuse], settings{
-		carriers: writeEntries(t, string(simulator.Refuse), entries...), lease: shortLease, timeout: shortTimeout, connections: 8, env: []string{neverPause},
+		carriers: writeEntries(t, string(simulator.Refuse), entries...), lease: shortLease, timeout: shortTimeout, connections: 8,
+		env: []string{neverPause, "CARRIER_SECRET=s3cret"},
 	})
 	s.startAPI()
 	s.startWorker()
@@ -141,7 +150,8 @@ func TestAShopsProgramOutlastsEveryFault(t *testing.T) {
 		running.Go(func() error {
 			t.Run(string(fault), func(t *testing.T) {
 				carrier, seen := carriers[fault], map[string]bool{}
-				rejects := slices.Contains([]simulator.Fault{simulator.Refuse, simulator.RefuseGeneric, simulator.OverPrice}, fault)
+				discards := fault == simulator.OverPrice || fault == simulator.PaidButFailed
+				rejects := discards || fault == simulator.Refuse || fault == simulator.RefuseGeneric
 				holdsAccount := fault == simulator.OutOfFunds || fault == simulator.AccountRefused
 				c := s.observedClient(func(r *http.Request) bool {
 					if key := r.Header.Get("Idempotency-Key"); key != "" && !seen[key] {
@@ -158,9 +168,11 @@ func TestAShopsProgramOutlastsEveryFault(t *testing.T) {
 				order.Shop, order.Carrier, order.MaxCostCents = string(fault), string(fault), 5000
 				if fault == simulator.MissingPieces {
 					order.WeightG, order.Pieces = 0, twoPieces
+				} else {
+					order.DimensionsMM = waybill.Dimensions{Length: 300, Width: 200, Height: 100}
 				}
 				require.NoError(t, buyMoveReturnCancel(ctx, c, order, newAddress, ourDock))
-				requireAllVoid(t, c, order.ShopOrderID(), carrier, map[simulator.Fault]int{simulator.OverPrice: 3}[fault])
+				requireAllVoid(t, c, order.ShopOrderID(), carrier, map[bool]int{true: 3}[discards])
 				require.Empty(t, (&stack{t: t, client: s.client, carrier: carrier}).faultsLeft(), "the fault has struck")
 			})
 			return nil
