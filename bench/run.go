@@ -57,6 +57,7 @@ var parts = []part{
 	{"hour", (*run).busiestHour, backup, 22},
 	{"history/archive", (*run).archive, usps, 5},
 	{"history/growth", (*run).history, usps, 1},
+	{"history/shop-orders", (*run).shopOrders, light, 5},
 	{"capacity", (*run).capacity, realistic, 3},
 	{"rivals", (*run).rivals, realistic, 1},
 	{"peak", (*run).peak, realistic, 6},

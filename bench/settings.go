@@ -15,7 +15,7 @@ type settings struct {
 	Rate     float64           `default:"2000" help:"Orders a second of part peak (default ${default})."`
 	Peak     time.Duration     `default:"1m" help:"How long part peak lasts (default ${default})."`
 	Labels   int64             `default:"1000000" help:"Labels that part console stores (default ${default})."`
-	History  int64             `default:"100000" help:"Past orders of the parts history/archive and history/growth (default ${default})."`
+	History  int64             `default:"100000" help:"Past orders of the parts named history (default ${default})."`
 	Keys     int64             `default:"300000" help:"Completed keys that part growth stores (default ${default})."`
 	Clients  int               `default:"256" help:"Clients of the loads in a closed loop (default ${default}): more than 512 may be refused where the machine is slow."`
 	Bin      string            `default:"bin" help:"Folder of the programs to measure (default ${default})."`

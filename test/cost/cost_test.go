@@ -84,6 +84,7 @@ func (in *installation) measure(requests []string) map[string][]statement {
 		}
 	}
 	require.Greater(in.t, served, len(requests)*3/4, "too many combinations of filters are refused")
+	in.measureShopOrder(measured)
 	return measured
 }
 

@@ -132,6 +132,8 @@ func (s *story) requireAnswers(e end) {
 			r.Equal(theOrder, h.to, "L6")
 		case accept.KeyReused:
 			r.Equal(otherBody, h.to, "L6: %s is refused", h.to)
+		case accept.ParcelLabelled:
+			r.True(h.to == otherKey && s.scenario.stops && e.State == "purchased", "only a void label is kept from %s", h.to)
 		case accept.Final:
 			r.NotEqual(otherBody, h.to, "L6: another body got the answer")
 			if final == nil {

@@ -90,7 +90,11 @@ func (s *story) requireEvents(e end) {
 	if e.State == "purchased" {
 		want = append(want, "label.voided")
 	}
-	r.ElementsMatch(want[1:], before, "the void of the label before was not announced, or without one")
+	wantBefore := want[1:]
+	if s.scenario.stops {
+		wantBefore = []string{"label.voided"}
+	}
+	r.ElementsMatch(wantBefore, before, "the void of the label before was not announced, or without one")
 	if e.State != "purchased" && e.Labels > 0 {
 		want = append(want, "label.voided") // The discarded label.
 	}
