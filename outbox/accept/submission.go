@@ -90,6 +90,13 @@ type Fallbacks struct {
 
 	// Cheapest sorts all choices, including the first, by quoted price before the first purchase.
 	Cheapest bool
+
+	// MaxTransitDays, if not 0, makes Cheapest prefer the choices whose quotes promise delivery within that many days.
+	MaxTransitDays int
+
+	// Unlisted is set only if the choices come from a method. It names the caller's other accounts, which the method may have
+	// listed earlier. The order never buys there, but a recovery must rule them out.
+	Unlisted []string
 }
 
 // Choice is a carrier account and the shipment, validated and normalised for it.
@@ -135,7 +142,7 @@ type order struct {
 func newOrder(s Submission, admitted time.Time) (order, error) {
 	o := order{Submission: s, intentID: uuid.NewV7(), admitted: admitted}
 	request, err := json.Marshal(s.Shipment, json.Deterministic(true))
-	if alternatives, _ := s.Fallbacks.split(); err == nil && len(alternatives) > 0 {
+	if alternatives, _ := s.Fallbacks.split(); err == nil && s.Fallbacks != nil && len(alternatives)+len(s.Fallbacks.Unlisted) > 0 {
 		o.choices, err = encodeChoices(s, alternatives)
 	}
 	if err != nil {
@@ -146,7 +153,10 @@ func newOrder(s Submission, admitted time.Time) (order, error) {
 }
 
 func encodeChoices(s Submission, alternatives []Choice) (string, error) {
-	all := failover.Choices{Unranked: s.Fallbacks.Cheapest, PayerChecked: s.Shipment.Billing != nil}
+	all := failover.Choices{
+		Unranked: s.Fallbacks.Cheapest && len(alternatives) > 0, PayerChecked: s.Shipment.Billing != nil,
+		MaxTransitDays: s.Fallbacks.MaxTransitDays, Unlisted: s.Fallbacks.Unlisted,
+	}
 	for _, c := range append([]Choice{{Carrier: s.Carrier, Shipment: s.Shipment}}, alternatives...) {
 		request, err := json.Marshal(c.Shipment, json.Deterministic(true))
 		if err != nil {

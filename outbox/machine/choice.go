@@ -11,6 +11,7 @@ import (
 // with the account's reason.
 const (
 	Quoted        Reason = "quoted"
+	TooSlow       Reason = "too_slow"
 	NoRates       Reason = "no_rates"
 	QuoteFailed   Reason = "quote_failed"
 	OtherCurrency Reason = "other_currency"
@@ -18,6 +19,7 @@ const (
 	ChoiceRefused Reason = "refused"
 	ChoiceFailing Reason = "failing"
 	Returned      Reason = "returned"
+	NotInMethod   Reason = "not_in_method"
 )
 
 // Choice is one of the carriers and services that an order lists, and what the order has learned about it.

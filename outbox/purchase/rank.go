@@ -1,6 +1,7 @@
 package purchase
 
 import (
+	"cmp"
 	"context"
 	"encoding/json/v2"
 	"errors"
@@ -10,6 +11,7 @@ import (
 
 	"waybill/carrier"
 	"waybill/internal/loop"
+	"waybill/internal/timezone"
 	"waybill/outbox/internal/dispatch"
 	"waybill/outbox/internal/dispatch/policy"
 	"waybill/outbox/internal/failover"
@@ -62,7 +64,7 @@ func (r *router) askForQuotes(a *applicant) routed {
 }
 
 // rank quotes the choices whose accounts have given a permit. While another quote is only delayed, it
-// saves the prices and the order waits for it. Otherwise it sorts the choices by price.
+// saves the prices and the order waits for it. Otherwise it ranks the choices.
 func (a *Attempt) rank(ctx context.Context) machine.Conclusion {
 	ctx, cancel := context.WithTimeout(ctx, a.timeLeft())
 	defer cancel()
@@ -80,7 +82,7 @@ func (a *Attempt) rank(ctx context.Context) machine.Conclusion {
 	if slices.ContainsFunc(all.List, func(c failover.Choice) bool { return c.QuoteDue(a.Before.Now) && a.pass.unquotable[c.Carrier] == "" }) {
 		return machine.ConcludeQuoting()
 	}
-	quotes := all.SortByPrice(a.pass.unquotable)
+	quotes := all.Rank(a.pass.unquotable)
 	return machine.ConcludeRanked(quotes, all.List[0].Summary())
 }
 
@@ -100,6 +102,7 @@ func (a *Attempt) quoteChoice(ctx context.Context, c *failover.Choice) {
 	switch {
 	case err == nil && quoted && carrier.IsCurrency(price.Currency):
 		c.Cents, c.Currency, c.Unquoted = price.Cents, price.Currency, ""
+		c.TransitDays = transitDays(rates, &ship, a.Before.Now)
 	case err == nil, errors.Is(err, carrier.ErrNoRates):
 		c.Unquoted = machine.NoRates
 	case errors.Is(err, dispatch.ErrNoSlot), errors.Is(err, problem.ErrUnavailable):
@@ -113,4 +116,23 @@ func (a *Attempt) quoteChoice(ctx context.Context, c *failover.Choice) {
 		c.Failures++
 		a.pass.quotes[c.Carrier].QuoteFailed(ctx)
 	}
+}
+
+// transitDays returns the transit time in the quote of the shipment's service, or 0 if it states none. Some quotes, such as
+// those of FedEx Express, have only a date. The days until then are counted as the other quotes count theirs, without the
+// weekends on the way.
+func transitDays(rates []carrier.Rate, ship *carrier.Shipment, now time.Time) int {
+	rate := rates[slices.IndexFunc(rates, func(r carrier.Rate) bool { return r.Service == ship.Service })]
+	shipped, shipErr := time.Parse(time.DateOnly, cmp.Or(ship.ShipDate, timezone.In(now, ship.TimeZone).Format(time.DateOnly)))
+	delivered, err := time.Parse(time.DateOnly, rate.DeliveryDate)
+	if rate.DeliveryDays > 0 || shipErr != nil || err != nil || delivered.Before(shipped) || delivered.After(shipped.AddDate(1, 0, 0)) {
+		return rate.DeliveryDays
+	}
+	days := 1 // The day of delivery counts even on a weekend.
+	for day := shipped.AddDate(0, 0, 1); day.Before(delivered); day = day.AddDate(0, 0, 1) {
+		if day.Weekday() != time.Saturday && day.Weekday() != time.Sunday {
+			days++
+		}
+	}
+	return days
 }

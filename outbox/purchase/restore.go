@@ -3,6 +3,7 @@ package purchase
 import (
 	"cmp"
 	"slices"
+	"time"
 
 	"waybill/carrier"
 	"waybill/outbox/internal/failover"
@@ -24,7 +25,7 @@ func (s *Service) joinRestore(c *intent.Claim, row *intent.Row, pass *Pass) {
 		c.Before.Unasked, c.Before.QuestionThrottles = len(c.Restore.Ask) > 0, row.Recovery.Throttles
 	}
 	if row.Recovery.Unmet() {
-		addSkipped(c, row.Recovery.Skipped)
+		addSkipped(c, slices.Concat(row.Recovery.Skipped, formerChoices(&c.Order, row.Recovery.Since)))
 		// A recovery's checks begin with the claim, so a job must not wait for them before it claims.
 		assumeCall(c, row, pass.twoSteps(), planner != nil && !pass.preview)
 		cleared = nil
@@ -44,7 +45,20 @@ func (s *Service) joinRestore(c *intent.Claim, row *intent.Row, pass *Pass) {
 	c.Before.Located = c.Restore.Found != nil && !usesAccount(&c.Order, c.Restore.Found[0])
 }
 
-// addSkipped adds the skipped alternatives to the order's choices, because an earlier release may have bought at one.
+// formerChoices returns the choices that the order's method may have had when the order was first sent. Nothing records
+// a method's history, so they include every account that the caller may use. An order that was accepted before the loss
+// began still has its original choices.
+func formerChoices(o *intent.Order, lostSince time.Time) (former []failover.Skipped) {
+	if o.Choices == nil || o.CreatedAt.Before(lostSince) {
+		return nil
+	}
+	for _, account := range o.Choices.Unlisted {
+		former = append(former, failover.Skipped{Carrier: account, Service: o.Shipment.Service, Reason: machine.NotInMethod})
+	}
+	return former
+}
+
+// addSkipped adds choices at which the order cannot buy now, but may have bought under an earlier release or method.
 func addSkipped(c *intent.Claim, skipped []failover.Skipped) {
 	if o := &c.Order; len(skipped) > 0 {
 		o.Choices = o.Choices.WithSkipped(skipped, failover.Choice{Carrier: o.Carrier, Request: string(o.Request)}, o.Shipment)

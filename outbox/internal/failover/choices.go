@@ -12,8 +12,8 @@ import (
 	"waybill/outbox/machine"
 )
 
-// Choices is the content of label_intents.choices. It is nil for an order without alternatives. The list never
-// changes its order after the first call, because late labels are matched by index.
+// Choices is the content of label_intents.choices. It is nil for an order without alternatives or unlisted accounts.
+// The list never changes its order after the first call, because late labels are matched by index.
 type Choices struct {
 	List    []Choice `json:"list"`
 	Current int      `json:"current"`
@@ -24,6 +24,12 @@ type Choices struct {
 
 	// PayerChecked is true if the order names a payer, and was accepted by a release that then requires one carrier.
 	PayerChecked bool `json:"payer_checked,omitzero"`
+
+	// MaxTransitDays is the transit time that ranking prefers to a lower price, or 0.
+	MaxTransitDays int `json:"max_transit_days,omitzero"`
+
+	// Unlisted names the accounts that the order's method does not offer it now, but may have offered it before a restore.
+	Unlisted []string `json:"unlisted,omitempty"`
 }
 
 // Choice is an account and the shipment for it. The shipment stays encoded, so that the fields of a newer release
@@ -36,6 +42,9 @@ type Choice struct {
 	Cents    int64          `json:"cents,omitzero"`
 	Currency string         `json:"currency,omitzero"`
 	Unquoted machine.Reason `json:"unquoted,omitzero"`
+
+	// TransitDays is the quote's transit time, or 0 if it states none.
+	TransitDays int `json:"transit_days,omitzero"`
 
 	// These count the quotes that the carrier has throttled and failed. The next quote is due at RequoteAt.
 	Throttles int       `json:"throttles,omitzero"`

@@ -29,9 +29,18 @@ func (c *Choices) Unpriced(p machine.Progress) []Choice {
 	return slices.DeleteFunc(slices.Clone(c.List), func(choice Choice) bool { return !choice.quotable() })
 }
 
-// SortByPrice ranks the choices, and returns a timeline entry for each. Choices without a quote, or in
-// another currency than the first quote, keep their order at the end.
-func (c *Choices) SortByPrice(unquotable map[string]machine.Reason) []machine.Evidence {
+// lateness is 0 for a quote that meets MaxTransitDays, and otherwise its days beyond that. A quote that states no transit
+// time counts as the latest.
+func (c *Choices) lateness(choice Choice) int {
+	if c.MaxTransitDays == 0 {
+		return 0
+	}
+	return max(0, cmp.Or(choice.TransitDays, math.MaxInt)-c.MaxTransitDays)
+}
+
+// Rank sorts the choices by lateness and then by price, and returns a timeline entry for each. Choices without a quote,
+// or in another currency than the first quote, keep their order at the end.
+func (c *Choices) Rank(unquotable map[string]machine.Reason) []machine.Evidence {
 	var currency string
 	entries := make([]machine.Evidence, len(c.List))
 	for i, choice := range c.List {
@@ -41,17 +50,20 @@ func (c *Choices) SortByPrice(unquotable map[string]machine.Reason) []machine.Ev
 			entries[i] = choice.Summary().Entry("unquoted", cmp.Or(choice.Unquoted, unquotable[choice.Carrier]))
 		case currency:
 			entries[i] = choice.Summary().Entry("quoted", machine.Quoted)
+			if c.lateness(choice) > 0 {
+				entries[i].Reason = machine.TooSlow
+			}
 		default:
 			entries[i] = choice.Summary().Entry("unquoted", machine.OtherCurrency)
 		}
 	}
-	price := func(choice Choice) int64 {
+	key := func(choice Choice) []int64 {
 		if choice.Currency != currency {
-			return math.MaxInt64
+			return []int64{math.MaxInt64}
 		}
-		return choice.Cents
+		return []int64{int64(c.lateness(choice)), choice.Cents}
 	}
-	slices.SortStableFunc(c.List, func(x, y Choice) int { return cmp.Compare(price(x), price(y)) })
+	slices.SortStableFunc(c.List, func(x, y Choice) int { return slices.Compare(key(x), key(y)) })
 	c.Current, c.Unranked, c.Ranked = 0, false, true
 	return entries
 }
