@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"errors"
 	"regexp"
 	"slices"
@@ -19,7 +20,7 @@ func (c *Catalog) For(callerID string, keptIDs ...string) *Catalog {
 		return c
 	}
 	view := *c
-	view.carriers = map[string]listed{}
+	view.carriers, view.whole = map[string]listed{}, cmp.Or(c.whole, c)
 	for name, account := range c.carriers {
 		if only := account.entry.Callers; only == nil || slices.Contains(only, callerID) || slices.Contains(keptIDs, c.ID(name)) {
 			view.carriers[name] = account

@@ -32,6 +32,12 @@ type Catalog struct {
 
 	// limited is true if any account is limited to some callers.
 	limited bool
+
+	// whole is the catalog of which this one is a caller's view, or nil.
+	whole *Catalog
+
+	// methods holds each method with all the choices that the file lists.
+	methods map[string]Method
 }
 
 type listed struct {
@@ -105,6 +111,8 @@ type file struct {
 	DefaultShipFrom *carrier.Address `yaml:"default_ship_from"`
 	TimeZone        string           `yaml:"time_zone"`
 	Carriers        []entry          `yaml:"carriers"`
+
+	Methods map[string]methodSection `yaml:"methods"`
 }
 
 // Load reads the file and builds its adapters. It opens no connection. The error lists the mistakes of all accounts, with
@@ -166,7 +174,7 @@ func parse(content []byte, src source) (*Catalog, error) {
 	if len(mistakes) > 0 {
 		return nil, errors.Join(mistakes...)
 	}
-	if err := errors.Join(c.markSimulators(), c.checkDefaults()); err != nil {
+	if err := errors.Join(c.markSimulators(), c.checkDefaults(), c.addMethods(f.Methods, lines)); err != nil {
 		return nil, err
 	}
 	return c, nil

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"net/url"
 	"reflect"
+	"slices"
 	"strings"
 
 	"waybill/carrier/carrierkind"
@@ -52,9 +53,13 @@ func (c *Catalog) Identities() []Identity {
 	return all
 }
 
-// DefaultsHash is a hash of the default carrier and the default sender.
+// DefaultsHash is a hash of the default carrier, the default sender and the methods.
 func (c *Catalog) DefaultsHash() string {
-	return hash(c.DefaultCarrier, describe(reflect.ValueOf(c.DefaultShipFrom)))
+	parts := []string{c.DefaultCarrier, describe(reflect.ValueOf(c.DefaultShipFrom))}
+	for _, name := range slices.Sorted(maps.Keys(c.methods)) {
+		parts = append(parts, describe(reflect.ValueOf(c.methods[name])))
+	}
+	return hash(parts...)
 }
 
 // ID returns the name under which the named account's work is stored. An unknown name is returned unchanged.

@@ -36,6 +36,7 @@ func TestManualListsEveryFieldAndDefault(t *testing.T) {
 		file{},
 		entry{},
 		defaults{},
+		methodSection{},
 		trackingSection{},
 		egress.Settings{},
 		easypost.Config{},

@@ -78,7 +78,7 @@ func compareCarriers(processes []Process) []Disagreement {
 			}
 		})...)
 	}
-	return append(all, compare(processes, Carriers, "default carrier or sender", func(p Process) string {
+	return append(all, compare(processes, Carriers, "default carrier, sender or methods", func(p Process) string {
 		return fmt.Sprintf("settings %.8s", p.Defaults)
 	})...)
 }

@@ -26,7 +26,7 @@ type Process struct {
 	// Accounts are keyed by id.
 	Accounts map[string]Account
 
-	// Defaults is a hash of the default carrier and sender.
+	// Defaults is a hash of the default carrier, the default sender and the methods.
 	Defaults string
 
 	// DocumentStore is the location of documents. Empty means Postgres.

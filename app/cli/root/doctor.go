@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"time"
 
 	"waybill/app/cli/api"
@@ -94,7 +95,24 @@ func (c doctorCommand) checkCarriers(p *command.Process, r *report) *catalog.Cat
 			r.warn("sender at "+name, missingPhone, missingPhoneRemedy)
 		}
 	}
+	checkMethods(carriers, r)
 	return carriers
+}
+
+// checkMethods must follow the probes, which tell the catalog what each connector offers.
+func checkMethods(carriers *catalog.Catalog, r *report) {
+	undeclared := func(c catalog.Choice) bool {
+		account, _ := carriers.Carrier(c.Carrier)
+		return connector.Undeclared(account)
+	}
+	for _, m := range carriers.Methods() {
+		if err := carriers.CheckMethod(m.Name); err != nil {
+			r.check("method "+m.Name, err, "Orders skip such a choice. Correct the method in carriers.yaml.")
+			continue
+		}
+		r.advise("method "+m.Name, !slices.ContainsFunc(m.Choices, undeclared), "a connector has not responded, so its choice was not checked",
+			"Orders skip that choice meanwhile. Start the connector, and run this command again.")
+	}
 }
 
 // probe tests an account's credentials with a request that buys nothing.
