@@ -123,7 +123,7 @@ func TestDecodeReportsEveryFault(t *testing.T) {
 		object  = "must be an object"
 		control = "must not contain control characters"
 		unknown = "is not a known field. The fields are: order_id, shop, parcel_no, label_version, carrier, max_cost_cents, void_previous, " +
-			"buy_by, failover, priority, metadata, first_sent_at, weight_g, weight, dimensions_mm, dimensions, service, pieces, ship_from, ship_to, " +
+			"buy_by, failover, method, priority, metadata, first_sent_at, validate_only, weight_g, weight, dimensions_mm, dimensions, service, pieces, ship_from, ship_to, " +
 			"label_format, references, ship_date, signature, insured_value, saturday_delivery, packaging, billing, label_size, " +
 			"label_dpi, return, customs, dangerous_goods, alcohol, ship_to_confirmed, dry_ice, return_address."
 		topLevel = "must be a JSON object"

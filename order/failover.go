@@ -8,15 +8,16 @@ import (
 	"time"
 
 	"waybill/carrier"
+	"waybill/carrier/catalog"
 	"waybill/outbox/accept"
 	"waybill/outbox/strictjson"
 )
 
 const (
-	maxAlternatives = 4
+	maxAlternatives = catalog.MaxChoices - 1
 
-	inOrder  strictjson.Keyword = "in_order"
-	cheapest strictjson.Keyword = "cheapest"
+	inOrder  strictjson.Keyword = catalog.InOrder
+	cheapest strictjson.Keyword = catalog.Cheapest
 )
 
 // wireFailover lists an order's further choices. Its encoding is part of the fingerprint.
@@ -62,7 +63,7 @@ type routing struct {
 	first   accept.Choice
 	account string
 
-	// fallbacks holds the other choices, including the skipped ones. It is nil for an order without failover.
+	// fallbacks holds the other choices, including the skipped ones. It is nil for an order without failover or a method.
 	fallbacks *accept.Fallbacks
 
 	// normalized lists the fields that normalisation changed for first, or that lose something at another usable choice.
@@ -83,10 +84,19 @@ func (c candidate) usable() bool { return len(c.problems) == 0 }
 // route validates the order for each of its choices, and skips those that cannot take the shipment. It records an error
 // if an account or a service is unknown, or if no choice is left.
 func (s *Service) route(found *strictjson.Errors, r *labelRequest, now time.Time, under rules) routing {
+	if r.Method != nil {
+		return s.routeMethod(found, r, now, under)
+	}
 	listed := r.choices(s.Carriers.DefaultCarrier)
 	candidates := make([]candidate, len(listed))
 	for i, choice := range listed {
-		candidates[i] = s.candidate(r, listed[0], choice, now, under)
+		// A payer's account, a packaging code and a price limit are meant for the choice that is listed first, even if it is skipped.
+		var problems strictjson.Errors
+		s.checkAlternative(&problems, &r.shipmentRequest, listed[0], choice)
+		if r.MaxCostCents != nil && !under.lapsed {
+			s.checkLimitCurrency(&problems, listed[0], choice)
+		}
+		candidates[i] = s.candidate(r, choice, problems, now, under)
 	}
 	start := slices.IndexFunc(candidates, candidate.usable)
 	if start < 0 {
@@ -104,11 +114,17 @@ func (s *Service) route(found *strictjson.Errors, r *labelRequest, now time.Time
 		explainAlternatives(found, candidates)
 		return routing{account: listed[0].Carrier}
 	}
-	first := candidates[start]
-	result := routing{first: first.Choice, account: first.account, normalized: first.changed}
-	if r.Failover != nil {
-		result.fallbacks = &accept.Fallbacks{Cheapest: r.Failover.Strategy == cheapest}
+	if r.Failover == nil {
+		return routeAmong(candidates, nil)
 	}
+	return routeAmong(candidates, &accept.Fallbacks{Cheapest: r.Failover.Strategy == cheapest})
+}
+
+// routeAmong starts with the first usable candidate, which must exist, and adds the others to fallbacks.
+func routeAmong(candidates []candidate, fallbacks *accept.Fallbacks) routing {
+	start := slices.IndexFunc(candidates, candidate.usable)
+	first := candidates[start]
+	result := routing{first: first.Choice, account: first.account, fallbacks: fallbacks, normalized: first.changed}
 	for _, c := range slices.Delete(candidates, start, start+1) {
 		result.fallbacks.Choices = append(result.fallbacks.Choices, c.Choice)
 		for _, pointer := range c.changed {
@@ -120,16 +136,14 @@ func (s *Service) route(found *strictjson.Errors, r *labelRequest, now time.Time
 	return result
 }
 
-// candidate validates the order for one choice. A payer's account, a packaging code and a price limit are meant for
-// the choice that is listed first, even if that choice is skipped.
-func (s *Service) candidate(r *labelRequest, first, choice wireChoice, now time.Time, under rules) candidate {
-	c := candidate{Choice: accept.Choice{Carrier: s.Carriers.ID(choice.Carrier)}, account: choice.Carrier}
-	s.checkAlternative(&c.problems, &r.shipmentRequest, first, choice)
-	if r.MaxCostCents != nil && !under.lapsed {
-		s.checkLimitCurrency(&c.problems, first, choice)
-	}
+// candidate validates the order for one choice, whose problems so far are given.
+func (s *Service) candidate(r *labelRequest, choice wireChoice, problems strictjson.Errors, now time.Time, under rules) candidate {
+	c := candidate{Choice: accept.Choice{Carrier: s.Carriers.ID(choice.Carrier)}, account: choice.Carrier, problems: problems}
 	requireName(&c.problems, "/service", choice.Service)
 	c.Shipment, c.changed = r.normalize(&c.problems, s.Carriers, choice, now, under)
+	if r.Method != nil {
+		blameMethod(c.problems)
+	}
 	if !c.usable() {
 		c.Skip, c.SkipDetail = skipReason(c.problems)
 	}
@@ -148,16 +162,27 @@ func (s *Service) checkKnown(found *strictjson.Errors, i int, c candidate) {
 
 // explainAlternatives records why each alternative was skipped, unless the fields with its problems already have errors.
 func explainAlternatives(found *strictjson.Errors, candidates []candidate) {
-	recorded := func(pointer string) bool {
-		return slices.ContainsFunc(*found, func(e carrier.FieldError) bool { return strings.HasPrefix(pointer+"/", e.Pointer+"/") })
-	}
 	for i, c := range candidates[1:] {
 		at := choicePointer(i + 1)
-		own := slices.IndexFunc(c.problems, func(p carrier.FieldError) bool { return !recorded(p.Pointer) })
-		if own >= 0 && !recorded(at+"/carrier") && !recorded(at+"/service") {
-			found.Add(at, "cannot take the shipment either: "+c.problems[own].Pointer+" "+c.problems[own].Detail)
+		if own, ok := c.unrecordedProblem(*found); ok && !recorded(*found, at+"/carrier") && !recorded(*found, at+"/service") {
+			found.Add(at, "cannot take the shipment either: "+own.Pointer+" "+own.Detail)
 		}
 	}
+}
+
+// unrecordedProblem returns the candidate's first problem with a field that has no error yet.
+func (c candidate) unrecordedProblem(found strictjson.Errors) (carrier.FieldError, bool) {
+	for _, p := range c.problems {
+		if !recorded(found, p.Pointer) {
+			return p, true
+		}
+	}
+	return carrier.FieldError{}, false
+}
+
+// recorded reports whether the field or an enclosing object has an error.
+func recorded(found strictjson.Errors, pointer string) bool {
+	return slices.ContainsFunc(found, func(e carrier.FieldError) bool { return strings.HasPrefix(pointer+"/", e.Pointer+"/") })
 }
 
 // lossyField matches the fields that normalisation may shorten or leave out.

@@ -43,6 +43,9 @@ type canonicalRequest struct {
 	Pieces []wirePiece `json:"pieces,omitempty"`
 
 	Metadata wireMetadata `json:"metadata,omitempty"`
+
+	// Method is only the name, so that a repeat is the same order after the method's choices have changed.
+	Method *string `json:"method,omitzero"`
 }
 
 // fingerprint is stored with the intent and must never change. Every transport uses the same prefix,
@@ -76,6 +79,7 @@ func (r *labelRequest) canonical() []byte {
 		Priority:     string(r.Priority),
 		Pieces:       r.Pieces,
 		Metadata:     r.Metadata,
+		Method:       r.Method,
 	}
 	body, err := json.Marshal(c, json.Deterministic(true))
 	if err != nil {

@@ -16,6 +16,7 @@ const clockSlack = time.Hour
 // bought. The same applies to a valid order if it now skips a choice that may have sold the label.
 // In any other case the result is current and refusal, which today's rules gave.
 func (s *Service) prepareLapsed(ctx context.Context, r Request, current accept.Submission, refusal error) (accept.Submission, error) {
+	refusal = s.warnOfChangedMethod(ctx, r, refusal)
 	submission, _, err := s.prepare(r, s.Carriers, rules{lapsed: true})
 	if err != nil || refusal == nil && skipped(submission) >= skipped(current) {
 		return current, refusal

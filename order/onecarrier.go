@@ -40,6 +40,11 @@ func (s *Service) checkOnePayer(found *strictjson.Errors, r *QuoteRequest) {
 // checkQuotedAt records the values of a quote that must not reach one of its accounts. The quote of an order follows the
 // order's rule. In a list of accounts, a packaging code belongs to the account that lists it.
 func (s *Service) checkQuotedAt(found *strictjson.Errors, r *QuoteRequest, at wireChoice) {
+	if r.Method != nil {
+		blameMethod(*found)
+		s.checkMethodPackaging(found, r.Packaging, r.asked, at)
+		return
+	}
 	if r.ordered {
 		s.checkAlternative(found, &r.shipmentRequest, r.asked[0], at)
 		return

@@ -27,14 +27,14 @@ func (s *Service) prepare(r Request, view *catalog.Catalog, under rules) (_ acce
 	if err != nil {
 		return accept.Submission{}, nil, err
 	}
-	own := wire.choices(s.Carriers.DefaultCarrier)[0].Carrier
-	hashes := fingerprints{wire.storedFingerprint(s.Carriers), spellings{&wire}, !s.Carriers.IsTestAmongReal(own), wire.ValidateOnly}
+	isTest := false
+	if choices := s.choicesOf(&wire); len(choices) > 0 {
+		isTest = s.Carriers.IsTestAmongReal(choices[0].Carrier)
+	}
+	hashes := fingerprints{wire.storedFingerprint(s.Carriers), spellings{&wire}, !isTest, wire.ValidateOnly}
 	s = s.with(view) // Only now, because the fingerprint must not depend on the caller's access.
 	if len(found) == 0 {
 		known = &hashes
-		if err := s.checkDeclared(&wire); err != nil {
-			return accept.Submission{}, known, err
-		}
 	}
 	now := s.Now()
 	wire.checkFirstSent(&found, now)
@@ -43,6 +43,12 @@ func (s *Service) prepare(r Request, view *catalog.Catalog, under rules) (_ acce
 	}
 	wire.check(&found, s.Carriers.DefaultShipFrom)
 	routed := s.route(&found, &wire, now, under)
+	// A method skips a connector that has not responded, unless no other choice can take the order.
+	if known != nil && (wire.Method == nil || routed.account == "") {
+		if err := s.checkDeclared(&wire); err != nil {
+			return accept.Submission{}, known, err
+		}
+	}
 	buyBy := s.deadline(&found, &wire, routed.account, now)
 	priority := wire.priority(&found, r.Awaited)
 	if len(found) > 0 {

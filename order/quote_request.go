@@ -11,7 +11,7 @@ import (
 type QuoteRequest struct {
 	Carriers []string `json:"carriers"`
 
-	// An order's own body is a valid request. Of these fields, only Carrier and Failover affect the prices.
+	// An order's own body is a valid request. Of these fields, only Carrier, Failover and Method affect the prices.
 	purchaseRequest
 	shipmentRequest
 
@@ -33,9 +33,11 @@ func (s *Service) DecodeQuote(callerID string, body []byte) (*QuoteRequest, erro
 		return nil, err
 	}
 	r.checkShape(&found, s.Carriers.DefaultShipFrom, validateArea)
-	switch named := r.Carrier != nil || r.Failover != nil; {
+	switch named := r.Carrier != nil || r.Failover != nil || r.Method != nil; {
 	case len(r.Carriers) > 0 && named:
-		found.Add("/carriers", "cannot be combined with carrier or failover")
+		found.Add("/carriers", "cannot be combined with carrier, failover or method")
+	case r.Method != nil:
+		r.asked = methodChoices(s.method(&found, &labelRequest{purchaseRequest: r.purchaseRequest, shipmentRequest: r.shipmentRequest}))
 	case len(r.Carriers) == 0 && (named || r.OrderID != orderID{}):
 		r.asked, r.ordered = s.orderedChoices(&found, r), true
 	default:

@@ -27,6 +27,7 @@ type purchaseRequest struct {
 	VoidPrevious *bool              `json:"void_previous"`
 	BuyBy        time.Time          `json:"buy_by"`
 	Failover     *wireFailover      `json:"failover"`
+	Method       *string            `json:"method"`
 	Priority     strictjson.Keyword `json:"priority"`
 	Metadata     wireMetadata       `json:"metadata"`
 

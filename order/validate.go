@@ -35,7 +35,9 @@ func (r *labelRequest) check(found *strictjson.Errors, defaultShipFrom *carrier.
 	if value(r.VoidPrevious) && valueOr(r.LabelVersion, defaultLabelVersion) == 1 {
 		found.Add("/void_previous", "requires a label_version above 1")
 	}
-	requireName(found, "/service", value(r.Service))
+	if r.Method == nil {
+		requireName(found, "/service", value(r.Service))
+	}
 	r.checkShape(found, defaultShipFrom, validateAddress)
 	found.OptionalInt("/max_cost_cents", r.MaxCostCents, MaxCostCents)
 }

@@ -111,6 +111,6 @@ func TestACallerWithoutAccounts(t *testing.T) {
 	t.Parallel()
 	b := setup(t)
 	b.useAccounts(t, "COMMON", "COMMON, callers: [acme]")
-	require.JSONEq(t, `{"carriers": []}`, b.get(t, "/v1/carriers").body)
+	require.JSONEq(t, `{"carriers": [], "methods": []}`, b.get(t, "/v1/carriers").body)
 	require.Contains(t, b.post(t, domesticOrder("1", `"service": "ground"`)).body, "none is configured for this caller")
 }

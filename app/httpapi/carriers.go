@@ -9,6 +9,23 @@ import (
 	"waybill/outbox/accountstate"
 )
 
+type carriersBody struct {
+	Carriers []carrierBody `json:"carriers"`
+	Methods  []methodBody  `json:"methods"`
+}
+
+type methodBody struct {
+	Name           string             `json:"name"`
+	Strategy       string             `json:"strategy"`
+	MaxTransitDays int                `json:"max_transit_days,omitzero"`
+	Choices        []methodChoiceBody `json:"choices"`
+}
+
+type methodChoiceBody struct {
+	Carrier string `json:"carrier"`
+	Service string `json:"service"`
+}
+
 type carrierBody struct {
 	Name         string            `json:"name"`
 	Default      bool              `json:"default"`
@@ -61,7 +78,8 @@ func (a *api) listCarriers(w http.ResponseWriter, r *request) error {
 		return fmt.Errorf("listing accounts: %w", err)
 	}
 	var carriers []carrierBody
-	for _, name := range a.carriers.For(r.caller.ID).Names() {
+	view := a.carriers.For(r.caller.ID)
+	for _, name := range view.Names() {
 		l := a.carriers.Limits(name)
 		names := make(map[string]string, len(l.Services))
 		for _, code := range l.Services {
@@ -74,5 +92,13 @@ func (a *api) listCarriers(w http.ResponseWriter, r *request) error {
 			Capabilities: a.capabilities(name), State: available[name].State, Health: available[name].HealthState(),
 		})
 	}
-	return writeJSON(w, http.StatusOK, map[string][]carrierBody{"carriers": carriers})
+	var methods []methodBody
+	for _, m := range view.Methods() {
+		body := methodBody{Name: m.Name, Strategy: m.Strategy, MaxTransitDays: m.MaxTransitDays}
+		for _, c := range m.Choices {
+			body.Choices = append(body.Choices, methodChoiceBody(c))
+		}
+		methods = append(methods, body)
+	}
+	return writeJSON(w, http.StatusOK, carriersBody{carriers, methods})
 }
