@@ -142,16 +142,12 @@ func TestContractIsServed(t *testing.T) {
 func (b *testBundle) ask(t *testing.T, name, body string, changes ...change) answer {
 	t.Helper()
 	method, path, _ := strings.Cut(name, " ")
-	return b.do(t, method, withArguments(path), body, append([]change{
+	return b.do(t, method, withIDs(path), body, append([]change{
 		header("Content-Type", "application/json"), header(keyHeader, uuid.New().String()), ifMatch(`"v1"`),
 	}, changes...)...)
 }
 
-// withArguments gives an operation's path its ids, and the query that it requires.
-func withArguments(path string) string {
-	if strings.HasSuffix(path, shopOrderPath) || strings.HasSuffix(path, shopOrderPath+"/stop") {
-		return path + "?shop=&order_id=" + uuid.New().String()
-	}
+func withIDs(path string) string {
 	return strings.NewReplacer("{label_id}", uuid.New().String(), "{intent_id}", uuid.New().String()).Replace(path)
 }
 
@@ -222,6 +218,9 @@ func TestEveryBodyFails(t *testing.T) {
 	for _, name := range operationsWith("requestBody") {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
+			if name == "PUT "+shopOrderPath+"/stop" {
+				name += "?shop=&order_id=1"
+			}
 			b.ask(t, name, "{").requireProblem(t, problem.MalformedJSON)
 			limit := cmp.Or(map[string]int{
 				"POST " + batchPath: order.MaxBatchBody, "POST " + manifestsPath: maxManifestBody,
@@ -230,7 +229,7 @@ func TestEveryBodyFails(t *testing.T) {
 			b.ask(t, name, strings.Repeat(" ", limit+1)).requireProblem(t, problem.BodyTooLarge)
 			b.ask(t, name, "{}", header("Content-Type", "text/json")).requireProblem(t, problem.UnsupportedMediaType)
 			slow := strings.Replace(impatient.head(testOrder{key: uuid.New().String()}, `If-Match: "v1"`, "Content-Length: 9"),
-				"POST /v1/labels", withArguments(name), 1) + "{"
+				"POST /v1/labels", withIDs(name), 1) + "{"
 			got := impatient.raw(t, slow, 1)
 			require.Len(t, got, 1)
 			got[0].requireProblem(t, problem.RequestTimeout)
@@ -290,7 +289,7 @@ func TestContractAndServiceTakeTheSameRequests(t *testing.T) {
 		"Pounds": {"weight_g", "", "weight", `{"value": 1.5, "unit": "LB"}`}, "DecimalGrams": {"weight_g", "453.592"},
 		"SpaceAround": to("name", `" Bob "`), "NothingToVoid": {"void_previous", "false"},
 		"Priority": {"priority", `"low"`}, "PriorityInCapitals": {"priority", `"HIGH"`}, "NullPriority": {"priority", "null"},
-		"NoCheck": {"validate_only", "false"}, "NullCheck": {"validate_only", "null"},
+		"NoCheck": {"validate_only", "false"}, "NullCheck": {"validate_only", "null"}, "NullMethod": {"method", "null"},
 	} {
 		t.Run("Takes"+name, func(t *testing.T) {
 			t.Parallel()
@@ -313,7 +312,7 @@ func TestContractAndServiceTakeTheSameRequests(t *testing.T) {
 		"NoMass": {"weight_g", "0"}, "TooHeavy": {"weight_g", "1000001"}, "OtherFormat": {"label_format", `"gif"`},
 		"NoCost": {"max_cost_cents", "0"}, "TooDear": {"max_cost_cents", "10000001"},
 		"OtherPriority": {"priority", `"urgent"`}, "NumericPriority": {"priority", "1"},
-		"CheckInText": {"validate_only", `"true"`}, "NullService": {"service", "null"},
+		"CheckInText": {"validate_only", `"true"`}, "NullService": {"service", "null"}, "EmptyMethod": {"method", `""`, "service", ""},
 		"UnknownMember": {"colour", `"red"`}, "MemberInCapitals": {"Service", `"ground"`}, "NoRecipient": {"ship_to", ""},
 		"RecipientInText": {"ship_to", `"Bob"`}, "NoLength": parcel("length", ""), "NoHeight": parcel("height", "0"),
 		"TooLong": parcel("length", "100001"), "UnknownDimension": parcel("depth", "1"), "Nobody": to("name", ""),
@@ -330,6 +329,26 @@ func TestContractAndServiceTakeTheSameRequests(t *testing.T) {
 			require.Error(t, validate(t, schema, o.body))
 			b.post(t, o).requireProblem(t, problem.InvalidRequest)
 		})
+	}
+}
+
+func TestContractAndServiceTakeAMethodOnlyByItself(t *testing.T) {
+	t.Parallel()
+	carriers := loadCatalog(t, carriersYAML+"methods: {standard: {choices: [{carrier: sim, service: ground}]}}")
+	b, c := setup(t, func(a *api) { a.carriers = carriers }), theContract()
+	schema := c.schema(c.at(c.root, "components", "schemas", "LabelRequest"))
+	for field, value := range map[string]string{
+		"service": `"ground"`, "carrier": `"sim"`, "failover": `{"alternatives": [{"carrier": "sim", "service": "express"}]}`,
+	} {
+		o := b.order()
+		with := func(value string) string {
+			return edit(someRequest(), "order_id", fmt.Sprint(o.id), "service", "", "method", `"standard"`, field, value)
+		}
+		o.body = with(value)
+		require.Error(t, validate(t, schema, o.body))
+		b.post(t, o).requireProblem(t, problem.InvalidRequest)
+		o.body = with("null")
+		b.accepted(t, o) // This also validates the request against the contract.
 	}
 }
 

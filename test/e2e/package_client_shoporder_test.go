@@ -129,12 +129,12 @@ func TestAShopsProgramOutlastsEveryFault(t *testing.T) {
 	carriers := map[simulator.Fault]*carrierBox{}
 	for i, fault := range faults {
 		carriers[fault] = startCarrier(t, simulator.Faults{}, hooks{})
-		entry := fmt.Sprintf("{name: %s, kind: sim, base_url: %q, account: SIM-%d, currency: USD, class: keyed, lookup_processing: 1s}",
-			fault, carriers[fault].url, i)
-		if fault == simulator.PaidButFailed { // Only Easyship has it.
-			entry = realCarriers["easyship"].yaml(string(fault), carriers[fault].url, time.Second)
+		name := string(fault)
+		if fault == simulator.PaidButFailed { // Only Easyship has this fault. It sells no returns, so those fail over.
+			entries, name = append(entries, realCarriers["easyship"].yaml(name, carriers[fault].url, time.Second)), "returns"
 		}
-		entries = append(entries, entry)
+		entries = append(entries, fmt.Sprintf("{name: %s, kind: sim, base_url: %q, account: SIM-%d, currency: USD, class: keyed, lookup_processing: 1s}",
+			name, carriers[fault].url, i))
 	}
 	s := newStack(t, carriers[simulator.Refuse], settings{
 		carriers: writeEntries(t, string(simulator.Refuse), entries...), lease: shortLease, timeout: shortTimeout, connections: 8,
@@ -150,8 +150,8 @@ func TestAShopsProgramOutlastsEveryFault(t *testing.T) {
 		running.Go(func() error {
 			t.Run(string(fault), func(t *testing.T) {
 				carrier, seen := carriers[fault], map[string]bool{}
-				discards := fault == simulator.OverPrice || fault == simulator.PaidButFailed
-				rejects := discards || fault == simulator.Refuse || fault == simulator.RefuseGeneric
+				discarded := map[simulator.Fault]int{simulator.OverPrice: 3, simulator.PaidButFailed: 2}[fault]
+				rejects := discarded > 0 || fault == simulator.Refuse || fault == simulator.RefuseGeneric
 				holdsAccount := fault == simulator.OutOfFunds || fault == simulator.AccountRefused
 				c := s.observedClient(func(r *http.Request) bool {
 					if key := r.Header.Get("Idempotency-Key"); key != "" && !seen[key] {
@@ -166,13 +166,15 @@ func TestAShopsProgramOutlastsEveryFault(t *testing.T) {
 				})
 				order := parcelOf(1)
 				order.Shop, order.Carrier, order.MaxCostCents = string(fault), string(fault), 5000
-				if fault == simulator.MissingPieces {
+				switch fault {
+				case simulator.MissingPieces:
 					order.WeightG, order.Pieces = 0, twoPieces
-				} else {
+				case simulator.PaidButFailed:
+					order.Failover = &waybill.Failover{Alternatives: []waybill.Choice{{Carrier: "returns", Service: "ground"}}}
 					order.DimensionsMM = waybill.Dimensions{Length: 300, Width: 200, Height: 100}
 				}
 				require.NoError(t, buyMoveReturnCancel(ctx, c, order, newAddress, ourDock))
-				requireAllVoid(t, c, order.ShopOrderID(), carrier, map[bool]int{true: 3}[discards])
+				requireAllVoid(t, c, order.ShopOrderID(), carrier, discarded)
 				require.Empty(t, (&stack{t: t, client: s.client, carrier: carrier}).faultsLeft(), "the fault has struck")
 			})
 			return nil
