@@ -8,6 +8,8 @@ import (
 	"net/http"
 	"slices"
 
+	"golang.org/x/sync/errgroup"
+
 	"waybill/carrier"
 	"waybill/carrier/catalog"
 	"waybill/outbox/accept"
@@ -49,14 +51,19 @@ func (s *Service) check(ctx context.Context, orders ...*vetted) {
 	slices.SortStableFunc(orders, func(a, b *vetted) int { return cmp.Compare(a.Parcel.LabelVersion, b.Parcel.LabelVersion) })
 	var tried []*vetted
 	var submissions []accept.Submission
+	var lookups errgroup.Group
+	lookups.SetLimit(batchConcurrency)
 	for _, o := range orders {
 		if o.err == nil || slices.ContainsFunc(tried, o.waitsFor) {
 			tried, submissions = append(tried, o), append(submissions, o.Submission)
-		} else {
-			o.result, o.err = s.replayOrRefuse(ctx, o.request, o.known, o.err)
-			s.pass(o)
+			continue
 		}
+		lookups.Go(func() error {
+			o.result, o.err = s.replayOrRefuse(ctx, o.request, o.known, o.err)
+			return nil
+		})
 	}
+	_ = lookups.Wait() // Errors are kept per order.
 	answers, err := s.Outbox.Orders.Check(ctx, submissions)
 	var stored []*vetted
 	for i, o := range tried {
@@ -68,8 +75,10 @@ func (s *Service) check(ctx context.Context, orders ...*vetted) {
 			if o.result.Unfinished() || o.result.Kind == accept.Final {
 				stored = append(stored, o)
 			}
-			s.pass(o)
 		}
+	}
+	for _, o := range orders {
+		s.pass(o)
 	}
 }
 

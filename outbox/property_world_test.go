@@ -174,7 +174,7 @@ func historicalAnswer(a accept.Answer) history.Answer {
 		told.Bytes = fmt.Sprintf("%d %s", a.Status, a.Body)
 	case accept.KeyReused:
 		told.Kind = history.Reused
-	case accept.ParcelLabelled, accept.TestLabel:
+	case accept.ParcelLabelled, accept.TestLabel, accept.Stopped:
 		told.Kind = history.Taken
 	case accept.NoSuchKey:
 		told.Kind = history.NotFound

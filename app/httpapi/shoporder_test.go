@@ -27,7 +27,9 @@ type shopOrder struct {
 
 const asReturn = `"return": true, "ship_from": {"name": "Bob", "street1": "2 Low St", "city": "Reno", "state": "NV", "postal_code": "89501", "country": "US"}, `
 
-func (o shopOrder) query() string { return "?" + url.Values{"shop": {o.shop}, "order_id": {o.id}}.Encode() }
+func (o shopOrder) query() string {
+	return "?" + url.Values{"shop": {o.shop}, "order_id": {o.id}}.Encode()
+}
 
 // version returns the order for one box, unless fields has pieces. fields ends with a comma.
 func (o shopOrder) version(parcelNo, version int, fields string) testOrder {

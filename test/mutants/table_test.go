@@ -21,6 +21,20 @@ func one(before, after string) []edit { return []edit{{before, after}} }
 
 // table is grouped by the step of an intent's life that is broken.
 var table = []mutant{
+	// Stop.
+	{
+		"a stop does not wait for orders that are committing", "outbox/stop/stop.go",
+		one(`pg_advisory_xact_lock(43,`, `pg_advisory_xact_lock(44,`),
+		"./test/parcels", "TestAStopCancelsAnOrderThatCommitsMeanwhile",
+		"a parcel that arrives during a stop is bought and shipped",
+	},
+	{
+		"a stop voids the return of a parcel that has left", "outbox/stop/stop.go",
+		one(`AND discarded IS NULL AND voided_at IS NULL AND`, `AND false AND`),
+		"./app/httpapi", "TestStoppingAShopsOrder/KeepsAReturnWhileTheCustomerMayHaveTheParcel",
+		"the customer cannot send the parcel back",
+	},
+
 	// Accept.
 	{
 		"job outside of the transaction", "outbox/accept/accept.go",

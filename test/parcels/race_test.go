@@ -2,6 +2,7 @@ package parcels
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"sync"
@@ -9,8 +10,8 @@ import (
 	"time"
 	"uuid"
 
-	"github.com/stretchr/testify/assert"
 	"github.com/stretchr/testify/require"
+	"golang.org/x/sync/errgroup"
 
 	"waybill/carrier"
 	"waybill/outbox/accept"
@@ -49,18 +50,19 @@ func TestAStopRacesWithOrdersAndPurchases(t *testing.T) {
 	const orders, parcels, versions = 25, 4, 2
 	for n := range orders {
 		name, steps := fmt.Sprint(n+1), make(chan struct{}, 2*parcels*versions)
-		var running sync.WaitGroup
+		var running errgroup.Group
 		for no := range int32(parcels) { // Concurrent orders commit as one batch.
-			running.Go(func() {
+			running.Go(func() (failed error) {
 				for number := 1; number <= versions; number++ {
 					v := version{parcel: &parcel{order: name, no: no + 1}, number: number, pieces: 1}
 					answer, err := w.box.Orders.Accept(t.Context(), v.submission())
-					assert.NoError(t, err)
+					failed = errors.Join(failed, err)
 					if steps <- struct{}{}; answer.Kind == accept.Accepted {
 						buy(answer.IntentID)
 					}
 					steps <- struct{}{}
 				}
+				return failed
 			})
 		}
 		for range rand.New(rand.NewPCG(uint64(n), 0)).IntN(cap(steps)) {
@@ -70,7 +72,7 @@ func TestAStopRacesWithOrdersAndPurchases(t *testing.T) {
 		const uncancelled = `
 			SELECT count(*) FROM label_intents AS i WHERE NOT EXISTS (SELECT FROM carrier_calls WHERE intent_id = i.intent_id AND outcome = 'cancel_requested')`
 		require.Zero(t, testdb.Value[int](t, w.db, uncancelled), "when order %s is stopped", name)
-		running.Wait()
+		require.NoError(t, running.Wait())
 		require.Zero(t, testdb.Value[int](t, w.db, uncancelled), "after order %s was stopped", name)
 	}
 
@@ -96,19 +98,31 @@ func (w *warehouse) waitForLock(kind string) {
 	}, time.Minute, time.Millisecond)
 }
 
+// orderExpecting returns a function that sends order 1, and fails unless it gets the given result.
+func (w *warehouse) orderExpecting(want accept.AnswerKind) func() error {
+	v := version{parcel: &parcel{order: "1", no: 1}, number: 1, pieces: 1}
+	return func() error {
+		answer, err := w.box.Orders.Accept(w.t.Context(), v.submission())
+		if err == nil && answer.Kind != want {
+			err = fmt.Errorf("the order's result is %s instead of %s", answer.Kind, want)
+		}
+		return err
+	}
+}
+
 func TestAStopCancelsAnOrderThatCommitsMeanwhile(t *testing.T) {
 	t.Parallel()
 	w := newWarehouse(t, 1)
 	blocker, err := w.db.Begin(t.Context())
 	require.NoError(t, err)
 	w.ok(blocker.Exec(t.Context(), `LOCK river_job`)) // The order waits with its intent inserted.
-	var running sync.WaitGroup
-	running.Go(func() { w.order(&version{parcel: &parcel{order: "1", no: 1}, pieces: 1}) })
+	var running errgroup.Group
+	running.Go(w.orderExpecting(accept.Accepted))
 	w.waitForLock("relation")
-	running.Go(func() { assert.NoError(t, w.orders.SetStop(t.Context(), callerID, "", "1", true, nil)) })
+	running.Go(func() error { return w.orders.SetStop(t.Context(), callerID, "", "1", true, nil) })
 	w.waitForLock("advisory")
 	require.NoError(t, blocker.Rollback(t.Context()))
-	running.Wait()
+	require.NoError(t, running.Wait())
 	require.Equal(t, "cancelled", testdb.Value[string](t, w.db, `SELECT end_reason FROM label_intents`))
 }
 
@@ -118,12 +132,12 @@ func TestAnOrderIsRefusedByAStopThatCommitsMeanwhile(t *testing.T) {
 	blocker, err := w.db.Begin(t.Context())
 	require.NoError(t, err)
 	w.ok(blocker.Exec(t.Context(), `LOCK audit_log`)) // The stop waits with its flag written.
-	var running sync.WaitGroup
-	running.Go(func() { assert.NoError(t, w.orders.SetStop(t.Context(), callerID, "", "1", true, nil)) })
+	var running errgroup.Group
+	running.Go(func() error { return w.orders.SetStop(t.Context(), callerID, "", "1", true, nil) })
 	w.waitForLock("relation")
-	running.Go(func() { w.requireRefused(&version{parcel: &parcel{order: "1", no: 1}, pieces: 1}) })
+	running.Go(w.orderExpecting(accept.Stopped))
 	w.waitForLock("advisory")
 	require.NoError(t, blocker.Rollback(t.Context()))
-	running.Wait()
+	require.NoError(t, running.Wait())
 	require.Zero(t, testdb.Value[int](t, w.db, `SELECT count(*) FROM idempotency_keys`))
 }
