@@ -5,8 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
+	"uuid"
 
 	"golang.org/x/sync/errgroup"
 
@@ -94,7 +94,7 @@ func (o *vetted) waitsFor(earlier *vetted) bool {
 // pass turns the order's result into a passed check, unless it is an error.
 func (s *Service) pass(o *vetted) {
 	r := &o.result
-	if o.err != nil || !r.Unfinished() && r.Status != http.StatusCreated {
+	if o.err != nil || !r.Unfinished() && r.LabelID == uuid.Nil() {
 		return
 	}
 	r.Answer, r.Check = accept.Answer{IntentID: r.IntentID}, new(Check)

@@ -42,6 +42,9 @@ type Verdict struct {
 	LabelID    uuid.UUID `json:"label_id,omitzero"`
 	TrackingNo string    `json:"tracking_no,omitzero"`
 
+	// Warning is the label's, if it lacks something that was ordered.
+	Warning string `json:"warning,omitzero"`
+
 	// Document is set only if the label may ship, so that a careless program cannot print any other.
 	Document string `json:"document,omitzero"`
 }
@@ -235,7 +238,7 @@ func (v version) obstacles() (all shippable.Obstacles) {
 func (v version) verdict(n int64, stopped bool) Verdict {
 	verdict := Verdict{IntentID: v.ID, Reason: v.reason(stopped)}
 	if v.label != nil {
-		verdict.LabelID = v.label.ID
+		verdict.LabelID, verdict.Warning = v.label.ID, v.label.Warning
 		verdict.TrackingNo, verdict.Document = v.label.Piece(int(n - int64(v.Parcel.ParcelNo)))
 	}
 	if verdict.MayShip = verdict.Reason == ""; !verdict.MayShip {
