@@ -30,6 +30,8 @@ var columns = []string{
 // weightColumn is optional, because Shopify exports no weights.
 const weightColumn = "Weight (g)"
 
+var aboutWeight = regexp.MustCompile(`(?i)weight`)
+
 // order is one order of the export, which ships as one parcel.
 type order struct {
 	name    string
@@ -63,7 +65,14 @@ func readExport(path string, defaults client.LabelRequest) ([]*order, error) {
 	if err != nil {
 		return nil, err
 	}
+	// Ignoring a column such as "Weight (kg)" would buy every label for the default weight.
+	if i := slices.IndexFunc(header, aboutWeight.MatchString); i >= 0 && !slices.ContainsFunc(header, is(weightColumn)) {
+		return nil, fmt.Errorf("the column %q is not understood: give whole grams in a column %q", header[i], weightColumn)
+	}
 	orders, err := readOrders(reader, header)
+	if err == nil && len(orders) == 0 {
+		return nil, errors.New("the file has no orders")
+	}
 	for _, o := range orders {
 		if o.result == "" {
 			o.interpret(defaults)

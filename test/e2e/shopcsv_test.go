@@ -239,6 +239,8 @@ func TestShopCSVReadsSavedFiles(t *testing.T) {
 	for export, message := range map[string]string{
 		strings.ReplaceAll(clean, "é", "\xe9"):            `save it as "CSV UTF-8"`,
 		strings.ReplaceAll(clean, "Cancelled at", "Note"): `lacks the columns ["Cancelled at"]`,
+		strings.ReplaceAll(clean, "(g)", "(kg)"):          `the column "Weight (kg)" is not understood`,
+		lines[0]:                                          "no orders",
 		strings.TrimSuffix(clean, ",,\n"):                 "line 4 has 15 cells, but the header has 17",
 	} {
 		s.export = export
