@@ -53,7 +53,7 @@ func (o *order) review(result, detail string) {
 
 // readExport returns the file's orders. Those that must not be sent already have a result.
 func readExport(path string, defaults client.LabelRequest) ([]*order, error) {
-	content, err := os.ReadFile(path)
+	content, err := os.ReadFile(path) //nolint:gosec // G304: the user names the file.
 	if err != nil {
 		return nil, err
 	}

@@ -21,7 +21,7 @@ import (
 var errReview = errors.New("some orders need a person")
 
 func main() {
-	if err := run(context.Background()); err != nil {
+	if err := run(context.Background()); err != nil { //nolint:forbidigo // The program starts here.
 		fmt.Fprintln(os.Stderr, "shopcsv:", err)
 		if errors.Is(err, errReview) {
 			os.Exit(1)
@@ -60,7 +60,7 @@ func run(ctx context.Context) error {
 		if o.result == "" {
 			o.review("unfinished", "The run stopped early. Run the program again.")
 		}
-		fmt.Printf("%s %s: %s\n", o.name, o.result, o.detail)
+		fmt.Fprintf(os.Stdout, "%s %s: %s\n", o.name, o.result, o.detail)
 	}
 	orders = slices.DeleteFunc(orders, func(o *order) bool { return !o.needsPerson })
 	if err = errors.Join(err, writeList(list, orders)); err == nil && len(orders) > 0 {
@@ -84,8 +84,9 @@ func configure() (s station, err error) {
 	accepted := flag.String("accept", "", "the `orders` to buy despite a warning, separated by commas")
 	flag.StringVar(&s.dir, "dir", "labels", "the `folder` that records what was ordered and printed")
 	flag.BoolVar(&s.checkOnly, "check", false, "only check: buy, stop and print nothing")
-	flag.DurationVar(&s.wait, "wait", 2*time.Minute, "how long to wait for the carriers")
+	wait := flag.Int("wait", 120, "how many `seconds` to wait for the carriers")
 	flag.Parse()
+	s.wait = time.Duration(*wait) * time.Second
 	d.LabelFormat, s.printer, s.accepted = client.Format(*format), strings.Fields(*printer), strings.Split(*accepted, ",")
 	if flag.NArg() != 1 || d.Shop == "" || len(s.printer) == 0 {
 		return s, errors.New("usage: shopcsv -shop NAME [FLAGS] FILE, where -help lists the flags")

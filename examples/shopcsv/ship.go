@@ -41,11 +41,16 @@ func (s station) ship(ctx context.Context, orders []*order) error {
 			return err
 		}
 	}
-	deadline := time.Now().Add(s.wait)
+	waiting, cancel := context.WithTimeout(ctx, s.wait)
+	defer cancel()
+	poll := time.Tick(250 * time.Millisecond)
 	for _, o := range orders {
 		for o.result == "" {
-			if err := s.finish(ctx, o, time.Now().Before(deadline)); err != nil {
+			if err := s.finish(ctx, o, waiting.Err() == nil); err != nil {
 				return err
+			}
+			if o.result == "" {
+				<-poll
 			}
 		}
 	}
@@ -178,7 +183,7 @@ func (s station) finish(ctx context.Context, o *order, mayWait bool) error {
 	case parcel.MayShip:
 		return s.print(ctx, o, parcel)
 	case buying && mayWait && !s.checkOnly && intent.SettledBy != "person":
-		time.Sleep(250 * time.Millisecond)
+		return nil
 	case buying:
 		o.review(parcel.Reason, strings.TrimSpace("Do not buy the label elsewhere. Run the program again later. "+intent.Waiting.CarrierMessage))
 	case parcel.Reason == "shipped":
@@ -211,7 +216,7 @@ func (s station) print(ctx context.Context, o *order, parcel client.Parcel) erro
 		return o.refused(err)
 	}
 	if err = save(file, document.Content, os.O_EXCL); err == nil {
-		command := exec.CommandContext(ctx, s.printer[0], append(slices.Clone(s.printer[1:]), file)...)
+		command := exec.CommandContext(ctx, s.printer[0], append(slices.Clone(s.printer[1:]), file)...) //nolint:gosec // The user gave this command.
 		command.Stderr = os.Stderr
 		if err = command.Run(); err == nil {
 			o.done("printed", parcel.TrackingNo)
@@ -237,7 +242,7 @@ func exists(path string) bool {
 
 // save writes a file to the disk before it returns.
 func save(path string, content []byte, flags int) error {
-	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|flags, 0o600)
+	file, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|flags, 0o600) //nolint:gosec // G304: station.path escapes the name.
 	if err != nil {
 		return err
 	}
