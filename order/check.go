@@ -5,8 +5,10 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net/http"
 	"slices"
+	"uuid"
+
+	"golang.org/x/sync/errgroup"
 
 	"waybill/carrier"
 	"waybill/carrier/catalog"
@@ -49,14 +51,19 @@ func (s *Service) check(ctx context.Context, orders ...*vetted) {
 	slices.SortStableFunc(orders, func(a, b *vetted) int { return cmp.Compare(a.Parcel.LabelVersion, b.Parcel.LabelVersion) })
 	var tried []*vetted
 	var submissions []accept.Submission
+	var lookups errgroup.Group
+	lookups.SetLimit(batchConcurrency)
 	for _, o := range orders {
 		if o.err == nil || slices.ContainsFunc(tried, o.waitsFor) {
 			tried, submissions = append(tried, o), append(submissions, o.Submission)
-		} else {
-			o.result, o.err = s.replayOrRefuse(ctx, o.request, o.known, o.err)
-			s.pass(o)
+			continue
 		}
+		lookups.Go(func() error {
+			o.result, o.err = s.replayOrRefuse(ctx, o.request, o.known, o.err)
+			return nil
+		})
 	}
+	_ = lookups.Wait() // Errors are kept per order.
 	answers, err := s.Outbox.Orders.Check(ctx, submissions)
 	var stored []*vetted
 	for i, o := range tried {
@@ -68,8 +75,10 @@ func (s *Service) check(ctx context.Context, orders ...*vetted) {
 			if o.result.Unfinished() || o.result.Kind == accept.Final {
 				stored = append(stored, o)
 			}
-			s.pass(o)
 		}
+	}
+	for _, o := range orders {
+		s.pass(o)
 	}
 }
 
@@ -85,7 +94,7 @@ func (o *vetted) waitsFor(earlier *vetted) bool {
 // pass turns the order's result into a passed check, unless it is an error.
 func (s *Service) pass(o *vetted) {
 	r := &o.result
-	if o.err != nil || !r.Unfinished() && r.Status != http.StatusCreated {
+	if o.err != nil || !r.Unfinished() && r.LabelID == uuid.Nil() {
 		return
 	}
 	r.Answer, r.Check = accept.Answer{IntentID: r.IntentID}, new(Check)
