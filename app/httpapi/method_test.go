@@ -28,9 +28,9 @@ func byMethod(id, fields string, pairs ...string) testOrder {
 }
 
 // storedChoices lists the choices of an accepted order as useMethod takes them.
-func (b *testBundle) storedChoices(t *testing.T, o testOrder, changes ...change) string {
+func (b *testBundle) storedChoices(t *testing.T, o testOrder) string {
 	t.Helper()
-	stored := gjson.Get(b.get(t, intentsPath+"/"+b.accepted(t, o, changes...).String()+"/order", changes...).body, "order")
+	stored := gjson.Get(b.get(t, intentsPath+"/"+b.accepted(t, o).String()+"/order").body, "order")
 	var choices []string
 	for _, c := range append([]gjson.Result{stored}, stored.Get("failover.alternatives").Array()...) {
 		choices = append(choices, c.Get("carrier").Str+" "+c.Get("service").Str)
