@@ -241,7 +241,7 @@ var reasons = map[string]string{ //nolint:gosec // G101: bad_credentials is a re
 	// Why a choice was taken, skipped or left without a price.
 	"returned":        "This choice can be tried again, and no other has sold a label.",
 	"quoted":          "The carrier stated this price for the parcel.",
-	"too_slow":        "The carrier stated this price, but did not promise delivery within the method's max_transit_days.",
+	"too_slow":        "The quote does not meet the method's most days in transit, or states no transit time.",
 	"not_in_method":   "The order's method does not list this account. After a restore, Waybill only looks for a lost label there.",
 	"no_rates":        "The carrier has no price for this service and parcel.",
 	"quote_failed":    "The request for a price failed.",
