@@ -95,6 +95,9 @@ type ParcelStatus struct {
 	LabelID    string `json:"label_id,omitzero"`
 	TrackingNo string `json:"tracking_no,omitzero"`
 
+	// Warning is the label's [BoughtLabel.Warning].
+	Warning string `json:"warning,omitzero"`
+
 	// Document is the path of the label to print, if MayShip is true. [Client.ParcelDocument] downloads it.
 	Document string `json:"document,omitzero"`
 }
