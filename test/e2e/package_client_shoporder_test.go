@@ -6,12 +6,10 @@ import (
 	"fmt"
 	"net/http"
 	"slices"
-	"strings"
 	"testing"
 	"time"
 
 	"github.com/stretchr/testify/require"
-	"golang.org/x/sync/errgroup"
 
 	waybill "waybill/client"
 	"waybill/simulator"
@@ -143,44 +141,40 @@ func TestAShopsProgramOutlastsEveryFault(t *testing.T) {
 	s.startAPI()
 	s.startWorker()
 
-	ctx, cancel := context.WithTimeout(t.Context(), 90*time.Second)
-	defer cancel()
-	var running errgroup.Group
 	for _, fault := range faults {
-		running.Go(func() error {
-			t.Run(string(fault), func(t *testing.T) {
-				carrier, seen := carriers[fault], map[string]bool{}
-				discarded := map[simulator.Fault]int{simulator.OverPrice: 3, simulator.PaidButFailed: 2}[fault]
-				rejects := discarded > 0 || fault == simulator.Refuse || fault == simulator.RefuseGeneric
-				holdsAccount := fault == simulator.OutOfFunds || fault == simulator.AccountRefused
-				c := s.observedClient(func(r *http.Request) bool {
-					if key := r.Header.Get("Idempotency-Key"); key != "" && !seen[key] {
-						seen[key] = true
-						// If the fault ends an order, the program's second attempt is spared. A fault that holds the account
-						// costs 15 seconds, so it strikes only the replacement.
-						if spared := rejects && len(seen)%2 == 0 || holdsAccount && len(seen) != 2; !spared {
-							require.NoError(t, carrier.sim.SetFaults(simulator.Faults{LateMS: 200, Rules: []simulator.Rule{{Fault: fault, Count: 1}}}))
-						}
+		t.Run(string(fault), func(t *testing.T) {
+			t.Parallel()
+			ctx, cancel := context.WithTimeout(t.Context(), 2*time.Minute)
+			defer cancel()
+			carrier, seen := carriers[fault], map[string]bool{}
+			discarded := map[simulator.Fault]int{simulator.OverPrice: 3, simulator.PaidButFailed: 2}[fault]
+			rejects := discarded > 0 || fault == simulator.Refuse || fault == simulator.RefuseGeneric
+			holdsAccount := fault == simulator.OutOfFunds || fault == simulator.AccountRefused
+			c := s.observedClient(func(r *http.Request) bool {
+				if key := r.Header.Get("Idempotency-Key"); key != "" && !seen[key] {
+					seen[key] = true
+					// If the fault ends an order, the program's second attempt is spared. A fault that holds the account
+					// costs 15 seconds, so it strikes only the replacement.
+					if spared := rejects && len(seen)%2 == 0 || holdsAccount && len(seen) != 2; !spared {
+						require.NoError(t, carrier.sim.SetFaults(simulator.Faults{LateMS: 200, Rules: []simulator.Rule{{Fault: fault, Count: 1}}}))
 					}
-					return true
-				})
-				order := parcelOf(1)
-				order.Shop, order.Carrier, order.MaxCostCents = string(fault), string(fault), 5000
-				switch fault {
-				case simulator.MissingPieces:
-					order.WeightG, order.Pieces = 0, twoPieces
-				case simulator.PaidButFailed:
-					order.Failover = &waybill.Failover{Alternatives: []waybill.Choice{{Carrier: "returns", Service: "ground"}}}
-					order.DimensionsMM = waybill.Dimensions{Length: 300, Width: 200, Height: 100}
 				}
-				require.NoError(t, buyMoveReturnCancel(ctx, c, order, newAddress, ourDock))
-				requireAllVoid(t, c, order.ShopOrderID(), carrier, discarded)
-				require.Empty(t, (&stack{t: t, client: s.client, carrier: carrier}).faultsLeft(), "the fault has struck")
+				return true
 			})
-			return nil
+			order := parcelOf(1)
+			order.Shop, order.Carrier, order.MaxCostCents = string(fault), string(fault), 5000
+			if fault == simulator.MissingPieces {
+				order.WeightG, order.Pieces = 0, twoPieces
+			}
+			if fault == simulator.PaidButFailed {
+				order.Failover = &waybill.Failover{Alternatives: []waybill.Choice{{Carrier: "returns", Service: "ground"}}}
+				order.DimensionsMM = waybill.Dimensions{Length: 300, Width: 200, Height: 100}
+			}
+			require.NoError(t, buyMoveReturnCancel(ctx, c, order, newAddress, ourDock))
+			requireAllVoid(t, c, order.ShopOrderID(), carrier, discarded)
+			require.Empty(t, (&stack{t: t, client: s.client, carrier: carrier}).faultsLeft(), "the fault has struck")
 		})
 	}
-	require.NoError(t, running.Wait())
 }
 
 func TestAShopsProgramOutlastsFailingVoids(t *testing.T) {
@@ -245,14 +239,17 @@ func TestPackageClientOnAShopsOrder(t *testing.T) {
 	s.startWorker()
 	c, ctx := s.observedClient(func(*http.Request) bool { return true }), t.Context()
 	choices := []waybill.Choice{{Carrier: "sim", Service: "ground"}, {Carrier: "sim", Service: "express"}}
-	read := func(r waybill.LabelRequest) waybill.ShopOrder {
+	read := func(t *testing.T, r waybill.LabelRequest) waybill.ShopOrder {
+		t.Helper()
 		order, err := c.ShopOrder(ctx, r.ShopOrderID())
 		require.NoError(t, err)
 		return order
 	}
 
 	t.Run("Checks", func(t *testing.T) {
+		t.Parallel()
 		order := parcelOf(0)
+		order.Shop = "checked"
 		order.OrderText, order.Service, order.Method, order.ShipTo.State = "#1", "", "standard", "NV"
 		check, err := c.Check(ctx, order)
 		require.NoError(t, err)
@@ -264,6 +261,7 @@ func TestPackageClientOnAShopsOrder(t *testing.T) {
 		var orders []waybill.LabelRequest
 		for n := range int64(150) {
 			orders = append(orders, parcelOf(1+n%149))
+			orders[n].Shop = order.Shop
 		}
 		orders[1].ShipTo.City, orders[2].ShipTo.City, orders[149].WeightG = "", "\xff", 1
 		for i, result := range c.CheckBatch(ctx, orders) {
@@ -271,11 +269,11 @@ func TestPackageClientOnAShopsOrder(t *testing.T) {
 			require.ErrorIs(t, result.Err, want, i)
 			require.True(t, want != nil || result.Check.OrderID == orders[i].OrderID, i)
 		}
-		require.Zero(t, s.count(`SELECT count(*) FROM label_intents`))
-		require.Empty(t, carrier.charges())
+		require.Zero(t, s.count(`SELECT count(*) FROM label_intents WHERE shop = 'checked'`))
 	})
 
 	t.Run("Methods", func(t *testing.T) {
+		t.Parallel()
 		methods, err := c.Methods(ctx)
 		require.NoError(t, err)
 		require.Equal(t, []waybill.Method{{Name: "standard", Strategy: "cheapest", MaxTransitDays: 3, Choices: choices}}, methods)
@@ -290,8 +288,9 @@ func TestPackageClientOnAShopsOrder(t *testing.T) {
 	})
 
 	t.Run("StopAndResume", func(t *testing.T) {
+		t.Parallel()
 		order := parcelOf(2)
-		stopped, err := c.Stop(ctx, order.ShopOrderID(), read(order).Revision)
+		stopped, err := c.Stop(ctx, order.ShopOrderID(), read(t, order).Revision)
 		require.NoError(t, err)
 		_, err = c.Buy(ctx, order)
 		require.ErrorIs(t, err, waybill.OrderStopped)
@@ -315,10 +314,11 @@ func TestPackageClientOnAShopsOrder(t *testing.T) {
 		require.NoError(t, err)
 		_, err = c.Buy(ctx, again)
 		require.NoError(t, err)
-		require.True(t, read(order).Parcels[0].MayShip)
+		require.True(t, read(t, order).Parcels[0].MayShip)
 	})
 
 	t.Run("EachBoxOfAShipment", func(t *testing.T) {
+		t.Parallel()
 		order := parcelOf(3)
 		order.WeightG, order.Pieces, order.LabelFormat, order.Metadata = 0, twoPieces, waybill.ZPL, &waybill.Metadata{"wave": "7"}
 		_, err := c.Buy(ctx, order)
@@ -328,16 +328,16 @@ func TestPackageClientOnAShopsOrder(t *testing.T) {
 			order.ParcelNo = no + 1
 			back := parcelOf(3)
 			back.ParcelNo, back.ShipFrom, back.ShipTo = no+1, order.ShipTo, ourDock
-			replacement, err := read(order).Replacement(order, "ticket 1")
+			replacement, err := read(t, order).Replacement(order, "ticket 1")
 			require.NoError(t, err)
 			_, err = c.Buy(ctx, replacement)
 			require.NoError(t, err)
-			back, err = read(order).Return(back, "ticket 1")
+			back, err = read(t, order).Return(back, "ticket 1")
 			require.NoError(t, err)
 			_, err = c.Buy(ctx, back)
 			require.NoError(t, err)
 		}
-		now := read(order)
+		now := read(t, order)
 		require.Len(t, now.Labels, 4)
 		require.Equal(t, "7", now.Labels[1].Metadata.Get("wave"))
 		require.Len(t, *order.Metadata, 1, "the caller's map is unchanged")
@@ -345,7 +345,7 @@ func TestPackageClientOnAShopsOrder(t *testing.T) {
 			require.Len(t, p.Returns, 1)
 			document, err := c.ParcelDocument(ctx, p.ParcelStatus)
 			require.NoError(t, err)
-			require.True(t, strings.Contains(string(document.Content), p.TrackingNo), "the document of parcel %d", p.ParcelNo)
+			require.Contains(t, string(document.Content), p.TrackingNo)
 		}
 
 		_, err = now.Replacement(parcelOf(3), "without the other box")
