@@ -18,6 +18,7 @@ import (
 	"waybill/outbox/jobs"
 	"waybill/outbox/purchase"
 	"waybill/outbox/query"
+	"waybill/outbox/recovery"
 	"waybill/outbox/revise"
 	"waybill/outbox/tracking"
 	"waybill/outbox/void"
@@ -394,6 +395,32 @@ func TestACancellationTracksItsLabelBeforeTheVoid(t *testing.T) {
 	require.Len(t, b.carrier.voids, 1)
 	require.Equal(t, "scanned", b.intent(left.IntentID).LastReason)
 	require.Empty(t, b.unused(ownScope, tracking.Filter{}))
+
+	b.change(left, revise.Change{Void: true})
+	require.NoError(t, b.sendVoid(t.Context(), left))
+	require.Equal(t, void.Voided, b.current(left).VoidState, "a deliberate void is sent")
+}
+
+func TestALostLabelThatHasLeftOutlastsItsRepeatedCancellation(t *testing.T) {
+	t.Parallel()
+	b := setupHistories(t, keyed, 2, func(*tracking.Settings) {})
+	require.NoError(t, recoveries(b.box).Begin(t.Context(), recovery.Restore{LostSince: time.Now().Add(-time.Hour), Actor: "ops", Why: "test"}))
+	found := func() query.Label {
+		s := submission()
+		s.Cancelled = true
+		id := b.accept(s).IntentID
+		b.workUntilSettled(id)
+		l, err := b.box.AnyLabel(t.Context(), b.intent(id).DiscardedLabelID)
+		require.NoError(t, err)
+		return l
+	}
+	left, stayed := found(), found()
+	b.history.add(left.TrackingNo, carrier.EventInTransit)
+	for _, l := range []query.Label{left, stayed} {
+		require.NoError(t, b.sendVoid(t.Context(), l))
+	}
+	require.Equal(t, []string{void.Refused, void.Voided}, []string{b.current(left).VoidState, b.current(stayed).VoidState})
+	require.Len(t, b.carrier.voids, 1)
 
 	b.change(left, revise.Change{Void: true})
 	require.NoError(t, b.sendVoid(t.Context(), left))

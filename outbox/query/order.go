@@ -82,7 +82,7 @@ func scanStoredOrder(row pgx.CollectableRow) (StoredOrder, error) {
 	}
 	for i, choice := range o.choices.All() {
 		o.Cheapest = o.choices.Ranked || o.choices.Unranked
-		if i != o.choices.Current {
+		if i != o.choices.Current && !choice.Skipped {
 			o.Alternatives = append(o.Alternatives, Alternative{choice.Carrier, choice.Summary().Service})
 		}
 	}

@@ -14,9 +14,11 @@ import (
 )
 
 // implied is SQL that is true while a label l waits for a void that only follows from a cancellation or from void_previous. That void is not
-// sent if the label is scanned first.
+// sent if the label is scanned first. A cancelled order's label cannot have left if it was never delivered, but after a restore it may have been.
 const implied = `(l.void_state = 'requested' AND (l.void_requested_at IS NOT DISTINCT FROM l.replaced_at OR EXISTS (
 	SELECT FROM carrier_calls AS c WHERE c.intent_id = l.intent_id AND c.outcome = 'cancel_requested' AND c.recorded_at = l.void_requested_at OFFSET 0
+) OR l.discarded IS NOT DISTINCT FROM 'cancelled' AND l.lost_no = 0 AND EXISTS (
+	SELECT FROM label_intents WHERE intent_id = l.intent_id AND recovery_id IS NOT NULL AND finished_at >= l.void_requested_at OFFSET 0
 )))`
 
 // Spared is SQL that is true if the refusal of a label l comes from [Spare]. The code alone could be a carrier's.
