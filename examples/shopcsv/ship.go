@@ -219,7 +219,9 @@ func (s station) print(ctx context.Context, o *order, parcel client.Parcel) erro
 		command := exec.CommandContext(ctx, s.printer[0], append(slices.Clone(s.printer[1:]), file)...) //nolint:gosec // The user gave this command.
 		command.Stderr = os.Stderr
 		if err = command.Run(); err == nil {
-			o.done("printed", parcel.TrackingNo)
+			if o.done("printed", parcel.TrackingNo); parcel.Warning != "" {
+				o.review("label_warning", "The label was printed, but has the warning "+parcel.Warning+".")
+			}
 			return save(receipt, nil, 0)
 		}
 	}
