@@ -2,13 +2,11 @@ package order
 
 import (
 	"context"
-	"slices"
 
 	"waybill/outbox/query"
 	"waybill/outbox/revise"
 	"waybill/outbox/stop"
 	"waybill/outbox/strictjson"
-	"waybill/outbox/void"
 )
 
 // ShopOrder is one caller's part of a shop's order.
@@ -22,11 +20,6 @@ type ShopOrder struct {
 	// Intents and Labels hold all versions.
 	Intents []query.Intent
 	Labels  []query.Label
-}
-
-// Voiding reports whether the order is stopped, and the void of one of its labels has no result yet.
-func (o *ShopOrder) Voiding() bool {
-	return o.Stopped && slices.ContainsFunc(o.Labels, func(l query.Label) bool { return l.VoidState == void.Requested })
 }
 
 // ShopOrder reads an order, which is empty if the caller has not sent it.
@@ -45,15 +38,15 @@ func (s *Service) ShopOrder(ctx context.Context, callerID, shop, orderID string)
 	return o, nil
 }
 
-// SetStop stops or resumes an order. The error is [revise.ErrRevised] if the order is not at a revision that when allows.
-func (s *Service) SetStop(ctx context.Context, callerID, shop, orderID string, stopped bool, when revise.Condition) error {
+// SetStop stops or resumes an order. See [stop.Service.Set] for its results.
+func (s *Service) SetStop(ctx context.Context, callerID, shop, orderID string, stopped bool, when revise.Condition) (voiding bool, _ error) {
 	name := query.Parcel{}.WithOrder(shop, orderID, false)
 	// A stray space would stop another order, and let the intended one ship.
 	switch refusal, err := s.refusePadding(ctx, name); {
 	case err != nil:
-		return err
+		return false, err
 	case refusal != nil:
-		return refusal
+		return false, refusal
 	}
 	return s.Outbox.Stops.Set(ctx, stop.Order{CallerID: callerID, Parcel: name}, stopped, when)
 }

@@ -59,7 +59,7 @@ func (a *api) stopShopOrder(w http.ResponseWriter, r *request) error {
 	if err != nil {
 		return err
 	}
-	refused := a.core.Orders.SetStop(r.audited(), r.caller.ID, shop, id, stopped, when)
+	voiding, refused := a.core.Orders.SetStop(r.audited(), r.caller.ID, shop, id, stopped, when)
 	if refused != nil && !errors.Is(refused, revise.ErrRevised) {
 		return fmt.Errorf("stopping or resuming a shop's order: %w", refused)
 	}
@@ -68,7 +68,7 @@ func (a *api) stopShopOrder(w http.ResponseWriter, r *request) error {
 		return fmt.Errorf("reading a shop's order: %w", err)
 	case refused != nil:
 		return preconditionFailed(w, "order", o.Revision)
-	case o.Voiding():
+	case voiding:
 		return a.writeShopOrder(w, r, http.StatusAccepted, o)
 	default:
 		return a.writeShopOrder(w, r, http.StatusOK, o)

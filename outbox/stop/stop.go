@@ -81,45 +81,55 @@ const maxRounds = 10
 
 // Set stops or resumes an order. It is safe to repeat, and must be repeated after [problem.ErrUnavailable]. The error is
 // [revise.ErrRevised] if the order is not at a revision that when allows.
-func (s Service) Set(ctx context.Context, o Order, stopped bool, when revise.Condition) error {
+//
+// voiding is true if a stop still waits for the result of a void. The stop holds, but a repeat may then have a return to cancel.
+func (s Service) Set(ctx context.Context, o Order, stopped bool, when revise.Condition) (voiding bool, _ error) {
 	ctx = audit.WithDefaultActor(ctx, o.CallerID)
 	for range maxRounds {
-		due, err := s.round(ctx, o, stopped, when)
-		if err != nil || len(due) == 0 {
-			return err
+		p, err := s.round(ctx, o, stopped, when)
+		if err != nil || len(p.due) == 0 {
+			return p.voiding, err
 		}
-		for _, id := range due {
+		for _, id := range p.due {
 			if _, err := s.Cancel(ctx, o.CallerID, id, o.CallerID); err != nil && !errors.Is(err, revise.ErrArchived) {
-				return err
+				return false, err
 			}
 			if err := fault.Point(ctx, "stop", "version_cancelled"); err != nil {
-				return err
+				return false, err
 			}
 		}
 	}
-	return fmt.Errorf("%w: new versions of the order keep arriving", problem.ErrUnavailable)
+	return false, fmt.Errorf("%w: new versions of the order keep arriving", problem.ErrUnavailable)
 }
 
-// round changes the flag, unless an outbound version must be cancelled first. It returns the intents to cancel.
-func (s Service) round(ctx context.Context, o Order, stopped bool, when revise.Condition) (due []uuid.UUID, err error) {
+// progress is an order's state, and what a stop of it has still to do. It is read at one moment, so that no void can end unnoticed.
+type progress struct {
+	State
+
+	due     []uuid.UUID // the intents to cancel
+	voiding bool
+}
+
+// round changes the flag, unless an outbound version must be cancelled first.
+func (s Service) round(ctx context.Context, o Order, stopped bool, when revise.Condition) (p progress, err error) {
 	release, err := s.Conns.Acquire(ctx, o.CallerID)
 	if err != nil {
-		return nil, err
+		return progress{}, err
 	}
 	defer release()
 	// A client that disconnects must not interrupt a COMMIT that is waiting for a standby.
 	err = s.Txn.InTx(context.WithoutCancel(ctx), "stop", func(ctx context.Context, tx pgx.Tx) (err error) {
+		// The order is inspected again after the lock, and once more after the write, because returns depend on the flag.
 		for locked := false; ; locked = true {
-			var state State
-			switch state, due, err = inspect(ctx, tx, o, stopped); {
+			switch p, err = inspect(ctx, tx, o, stopped); {
 			case err != nil:
 				return err
-			case !when.Allows(state.Revision, state.Stopped != stopped):
+			case !when.Allows(p.Revision, p.Stopped != stopped):
 				return revise.ErrRevised
-			case state.Stopped == stopped || len(due) > 0:
+			case p.Stopped == stopped || len(p.due) > 0:
 				return nil
 			case locked:
-				err = write(ctx, tx, o, State{stopped, state.Revision + 1})
+				err = write(ctx, tx, o, State{stopped, p.Revision + 1})
 			default:
 				err = lock(ctx, tx, o)
 			}
@@ -128,7 +138,7 @@ func (s Service) round(ctx context.Context, o Order, stopped bool, when revise.C
 			}
 		}
 	})
-	return due, err
+	return p, err
 }
 
 // ofOrder is the condition that a row belongs to the order and its caller.
@@ -146,13 +156,15 @@ var dueSQL = `ARRAY(
 	ORDER BY label_version, finished_at IS NOT NULL, parcel_no
 )`
 
-// inspect reads an order's state and, if it is to be stopped, the intents to cancel.
-func inspect(ctx context.Context, tx pgx.Tx, o Order, stopping bool) (state State, due []uuid.UUID, err error) {
-	err = tx.QueryRow(ctx, `SELECT CASE WHEN $5 THEN `+dueSQL+` END, `+stateSQL, o.args(stopping)...).Scan(&due, &state.Stopped, &state.Revision)
-	if err != nil {
-		return State{}, nil, fmt.Errorf("reading the order's stop: %w", err)
+// inspect reads an order's progress. An order that is being resumed has nothing left to do.
+func inspect(ctx context.Context, tx pgx.Tx, o Order, stopping bool) (p progress, err error) {
+	if err := tx.QueryRow(ctx, `
+		SELECT CASE WHEN $5 THEN `+dueSQL+` END,
+			$5 AND (SELECT bool_or(void_state = 'requested' AND discarded IS NULL) FROM labels WHERE `+ofOrder+`) IS TRUE, `+stateSQL,
+		o.args(stopping)...).Scan(&p.due, &p.voiding, &p.Stopped, &p.Revision); err != nil {
+		return progress{}, fmt.Errorf("reading the order's stop: %w", err)
 	}
-	return state, due, nil
+	return p, nil
 }
 
 // lock waits for the transactions that are inserting intents of the order. It soon gives up, and is tried again, because later orders

@@ -21,7 +21,8 @@ var stopEvents = []string{"stop", "cancel", "revise", "claim", "call", "complete
 
 func (s *story) cancel(p *process, id uuid.UUID) error {
 	if s.scenario.stops {
-		return p.box.Stops.Set(p.ctx, stop.Order{CallerID: s.caller, Parcel: s.order.Parcel}, true, nil)
+		_, err := p.box.Stops.Set(p.ctx, stop.Order{CallerID: s.caller, Parcel: s.order.Parcel}, true, nil)
+		return err
 	}
 	_, err := p.box.Cancel(p.ctx, s.caller, id, "")
 	return err

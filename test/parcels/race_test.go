@@ -68,7 +68,7 @@ func TestAStopRacesWithOrdersAndPurchases(t *testing.T) {
 		for range rand.New(rand.NewPCG(uint64(n), 0)).IntN(cap(steps)) {
 			<-steps
 		}
-		require.NoError(t, w.orders.SetStop(t.Context(), callerID, "", name, true, nil))
+		w.ok(w.orders.SetStop(t.Context(), callerID, "", name, true, nil))
 		const uncancelled = `
 			SELECT count(*) FROM label_intents AS i WHERE NOT EXISTS (SELECT FROM carrier_calls WHERE intent_id = i.intent_id AND outcome = 'cancel_requested')`
 		require.Zero(t, testdb.Value[int](t, w.db, uncancelled), "when order %s is stopped", name)
@@ -98,6 +98,11 @@ func (w *warehouse) waitForLock(kind string) {
 	}, time.Minute, time.Millisecond)
 }
 
+func (w *warehouse) stopFirstOrder() error {
+	_, err := w.orders.SetStop(w.t.Context(), callerID, "", "1", true, nil)
+	return err
+}
+
 // orderExpecting returns a function that sends order 1, and fails unless it gets the given result.
 func (w *warehouse) orderExpecting(want accept.AnswerKind) func() error {
 	v := version{parcel: &parcel{order: "1", no: 1}, number: 1, pieces: 1}
@@ -119,7 +124,7 @@ func TestAStopCancelsAnOrderThatCommitsMeanwhile(t *testing.T) {
 	var running errgroup.Group
 	running.Go(w.orderExpecting(accept.Accepted))
 	w.waitForLock("relation")
-	running.Go(func() error { return w.orders.SetStop(t.Context(), callerID, "", "1", true, nil) })
+	running.Go(w.stopFirstOrder)
 	w.waitForLock("advisory")
 	require.NoError(t, blocker.Rollback(t.Context()))
 	require.NoError(t, running.Wait())
@@ -133,7 +138,7 @@ func TestAnOrderIsRefusedByAStopThatCommitsMeanwhile(t *testing.T) {
 	require.NoError(t, err)
 	w.ok(blocker.Exec(t.Context(), `LOCK audit_log`)) // The stop waits with its flag written.
 	var running errgroup.Group
-	running.Go(func() error { return w.orders.SetStop(t.Context(), callerID, "", "1", true, nil) })
+	running.Go(w.stopFirstOrder)
 	w.waitForLock("relation")
 	running.Go(w.orderExpecting(accept.Stopped))
 	w.waitForLock("advisory")

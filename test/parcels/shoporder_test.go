@@ -18,7 +18,8 @@ func (w *warehouse) siblings(p *parcel) []*parcel {
 }
 
 func (w *warehouse) stopOrder(v *version) {
-	require.NoError(w.t, w.orders.SetStop(w.t.Context(), callerID, v.shop, v.order, true, nil), v)
+	voiding, err := w.orders.SetStop(w.t.Context(), callerID, v.shop, v.order, true, nil)
+	require.NoError(w.t, err, v)
 	var all []*version
 	for _, p := range w.siblings(v.parcel) {
 		if !p.orderStopped {
@@ -33,13 +34,14 @@ func (w *warehouse) stopOrder(v *version) {
 			v.cancel("caller")
 		}
 	}
+	require.Equal(w.t, slices.ContainsFunc(all, func(v *version) bool { return bought(v) && v.void == "voiding" }), voiding, v)
 	for _, p := range w.siblings(v.parcel) {
 		w.remember(p)
 	}
 }
 
 func (w *warehouse) resumeOrder(v *version) {
-	require.NoError(w.t, w.orders.SetStop(w.t.Context(), callerID, v.shop, v.order, false, nil), v)
+	w.ok(w.orders.SetStop(w.t.Context(), callerID, v.shop, v.order, false, nil))
 	for _, p := range w.siblings(v.parcel) {
 		p.orderStopped = false
 	}
