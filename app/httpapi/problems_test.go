@@ -109,6 +109,7 @@ func TestEveryCodeIsMade(t *testing.T) {
 		problem.DocumentExpired:       "problems.go",
 		problem.DocumentMissing:       "problems.go",
 		problem.LabelArchived:         "app/apicore/problems.go",
+		problem.OrderStopped:          "order/result.go",
 		problem.OrderUnresolved:       "erase.go",
 		problem.PreconditionFailed:    "revise.go",
 		problem.PreconditionRequired:  "etag.go",

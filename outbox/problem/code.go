@@ -76,7 +76,7 @@ var kinds = map[Code]kind{
 	LabelArchived:         {http.StatusConflict, "The label is archived"},
 	LabelsNotPrintable:    {http.StatusConflict, "Some labels cannot be printed"},
 	ManifestBlocked:       {http.StatusConflict, "The account cannot be closed as requested"},
-	PreconditionFailed:    {http.StatusPreconditionFailed, "The label has changed"},
+	PreconditionFailed:    {http.StatusPreconditionFailed, "The record has changed"},
 	BodyTooLarge:          {http.StatusRequestEntityTooLarge, "The body is too large"},
 	UnsupportedMediaType:  {http.StatusUnsupportedMediaType, "The body must be application/json"},
 	IdempotencyKeyReused:  {http.StatusUnprocessableEntity, "The key was used with another body"},

@@ -46,7 +46,7 @@ func (e *examples) buyAndPrint() {
 	label := e.send("orderLabel/pdf")
 	e.use("LabelId", label.Get("label_id"))
 	e.use("IntentId", label.Get("intent_id"))
-	e.sendAll("getIntent", "getOrder", "listIntents", "listLabels", "getLabel", "getDocument", "printLabels")
+	e.sendAll("getShopOrder", "getIntent", "getOrder", "listIntents", "listLabels", "getLabel", "getDocument", "printLabels")
 
 	e.use("LabelId", e.send("orderLabel/zpl").Get("label_id"))
 	require.Contains(e.t, e.exchange(e.requests["getDocument"]), "^XA")
@@ -145,7 +145,7 @@ func (e *examples) operate() {
 	e.sendAll("listDiscardedLabels", "listAccounts", "pauseAccount")
 
 	e.use("IntentId", place("9010", "", ""))
-	e.send("cancelIntent")
+	e.sendAll("cancelIntent", "stopShopOrder")
 }
 
 func TestMigratingGuide(t *testing.T) {
