@@ -12,13 +12,16 @@ import (
 func (r *run) shopOrders() error {
 	return r.withArchive(r.report.part+"-short", func(short *stack, shortEnv map[string]string) error {
 		return r.withArchive(r.report.part+"-long", func(long *stack, longEnv map[string]string) error {
-			if err := errors.Join(short.ageWithStops(r.settings.History, shortEnv), long.ageWithStops(10*r.settings.History, longEnv)); err != nil {
+			rounds := sized(r, 20, 1)
+			if err := errors.Join(short.stock(r.settings.History, rounds, shortEnv), long.stock(10*r.settings.History, rounds, longEnv)); err != nil {
 				return err
 			}
 			took := map[*stack]map[string][]time.Duration{short: {}, long: {}}
-			for range sized(r, 21, 1) {
-				if err := errors.Join(short.timeShopOrders(took[short]), long.timeShopOrders(took[long])); err != nil {
-					return err
+			for round := range rounds {
+				for _, s := range [][]*stack{{short, long}, {long, short}}[round%2] {
+					if err := s.timeShopOrders(round, took[s]); err != nil {
+						return err
+					}
 				}
 			}
 			for _, what := range []string{readOf(1), readOf(largeOrder), stopOf(1), stopOf(largeOrder), checkOfBatch} {
@@ -41,40 +44,47 @@ const (
 func readOf(parcels int) string { return fmt.Sprintf("read of a %d-parcel order", parcels) }
 func stopOf(parcels int) string { return fmt.Sprintf("stop of a %d-parcel order", parcels) }
 
-// ageWithStops adds a history of n orders, of which 2% are stopped.
-func (s *stack) ageWithStops(n int64, env map[string]string) error {
-	if err := s.age(n, env); err != nil {
-		return err
-	}
-	return s.exec(`
+// stockedOrder returns the id of a round's order with a number of parcels. It lies above the orders of all loads.
+func stockedOrder(round, parcels int) int64 { return int64(firstPastOrder/2 + 100*round + parcels) }
+
+// stock adds a history of n orders, of which 2% are stopped, and buys the orders of each round. Each parcel has its own label, which is
+// the dearest case. It then stops the worker, because the carrier's stand-in cannot void.
+func (s *stack) stock(n int64, rounds int, env map[string]string) error {
+	err := errors.Join(s.age(n, env), s.exec(`
 		INSERT INTO order_stops (order_name, shop, caller_id, numeric_id, stopped, revision, changed_at)
-		SELECT order_id::text, shop, caller_id, order_id, true, 2, created_at FROM archived_orders WHERE order_id % 40 = 0`, `ANALYZE order_stops`)
+		SELECT order_id::text, shop, caller_id, order_id, true, 2, created_at FROM archived_orders WHERE order_id % 40 = 0`))
+	for round := 0; round < rounds && err == nil; round++ {
+		for _, parcels := range []int{1, largeOrder} {
+			err = errors.Join(err, s.expect(http.MethodPost, "/v1/labels/batch", batchOf(stockedOrder(round, parcels), parcels, false), `"status":201`, parcels))
+		}
+	}
+	return errors.Join(err, s.stopWorker())
 }
 
-// timeShopOrders sends each request once, and adds its duration to took. Each parcel has its own label, which is the dearest case.
-func (s *stack) timeShopOrders(took map[string][]time.Duration) error {
-	timed := func(what, method, path, body, want string, count int) error {
-		header := http.Header{"Authorization": {"Bearer " + s.key}, "Content-Type": {"application/json"}, "Prefer": {"wait=30"}}
+// timeShopOrders sends each request once, and adds its duration to took.
+func (s *stack) timeShopOrders(round int, took map[string][]time.Duration) (err error) {
+	timed := func(what, method, path, body, want string, count int) {
 		began := time.Now()
-		status, response, err := fetch(s.run.ctx, http.DefaultClient, method, s.api.URL+path, header, []byte(body))
+		err = errors.Join(err, s.expect(method, path, body, want, count))
 		took[what] = append(took[what], time.Since(began))
-		if err == nil && strings.Count(string(response), want) != count {
-			err = fmt.Errorf("%s: status %d, and not %d times %s: %.300s", what, status, count, want, response)
-		}
-		return err
 	}
 	for _, parcels := range []int{1, largeOrder} {
-		id := s.orders.Add(1)
-		name := fmt.Sprint("?shop=&order_id=", id)
-		if err := errors.Join(
-			timed("purchase", http.MethodPost, "/v1/labels/batch", batchOf(id, parcels, false), `"status":201`, parcels),
-			timed(readOf(parcels), http.MethodGet, "/v1/shop-order"+name, "", `"may_ship":true`, parcels),
-			timed(stopOf(parcels), http.MethodPut, "/v1/shop-order/stop"+name, `{"on": true}`, `"reason":"stopped"`, parcels),
-		); err != nil {
-			return err
-		}
+		name := fmt.Sprint("?shop=&order_id=", stockedOrder(round, parcels))
+		timed(readOf(parcels), http.MethodGet, "/v1/shop-order"+name, "", `"may_ship":true`, parcels)
+		timed(stopOf(parcels), http.MethodPut, "/v1/shop-order/stop"+name, `{"on": true}`, `"reason":"stopped"`, parcels)
 	}
-	return timed(checkOfBatch, http.MethodPost, "/v1/labels/batch", batchOf(s.orders.Add(checkedOrders), checkedOrders, true), `"status":200`, checkedOrders)
+	timed(checkOfBatch, http.MethodPost, "/v1/labels/batch", batchOf(s.orders.Add(checkedOrders), checkedOrders, true), `"status":200`, checkedOrders)
+	return err
+}
+
+// expect sends a request to the API, and fails unless the response has a text a number of times.
+func (s *stack) expect(method, path, body, want string, count int) error {
+	header := http.Header{"Authorization": {"Bearer " + s.key}, "Content-Type": {"application/json"}, "Prefer": {"wait=30"}}
+	status, response, err := fetch(s.run.ctx, http.DefaultClient, method, s.api.URL+path, header, []byte(body))
+	if err == nil && strings.Count(string(response), want) != count {
+		err = fmt.Errorf("%s %s: status %d, and not %d times %s: %.300s", method, path, status, count, want, response)
+	}
+	return err
 }
 
 // batchOf returns a batch that buys n parcels of one order, or that checks one parcel of each of the n orders up to id.

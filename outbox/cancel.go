@@ -23,21 +23,12 @@ import (
 // The actor is recorded in the timeline, and in the audit log unless [audit.WithActor] gives another. An actor other than the caller
 // counts as an operator.
 func (o *Outbox) Cancel(ctx context.Context, callerID string, id uuid.UUID, actor string) (query.Intent, error) {
-	if _, err := o.Intent(ctx, callerID, id); err != nil {
-		return query.Intent{}, err
-	}
-	release, err := o.changes.Acquire(ctx, callerID)
-	if err != nil {
-		return query.Intent{}, err
-	}
 	actor = cmp.Or(carrier.Sanitise(actor), callerID)
 	ctx = audit.WithDefaultActor(ctx, actor)
-	err = o.intents.Cancel(ctx, id, actor)
-	release()
-	if err != nil {
-		return query.Intent{}, err
-	}
 	cancelled, err := o.Intent(ctx, callerID, id)
+	if err == nil && cancelled.State != machine.Purchased {
+		cancelled, err = o.cancelPurchase(ctx, callerID, id, actor)
+	}
 	switch {
 	case err == nil && cancelled.State == machine.Purchased:
 		err = o.Revisions.Cancel(ctx, callerID, cancelled.LabelID, actor)
@@ -48,6 +39,20 @@ func (o *Outbox) Cancel(ctx context.Context, callerID string, id uuid.UUID, acto
 	}
 	if err != nil {
 		return cancelled, err
+	}
+	return o.Intent(ctx, callerID, id)
+}
+
+// cancelPurchase cancels an intent unless it has finished, and returns the intent as it then is.
+func (o *Outbox) cancelPurchase(ctx context.Context, callerID string, id uuid.UUID, actor string) (query.Intent, error) {
+	release, err := o.changes.Acquire(ctx, callerID)
+	if err != nil {
+		return query.Intent{}, err
+	}
+	err = o.intents.Cancel(ctx, id, actor)
+	release()
+	if err != nil {
+		return query.Intent{}, err
 	}
 	return o.Intent(ctx, callerID, id)
 }
