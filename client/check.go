@@ -8,8 +8,7 @@ import (
 	"time"
 )
 
-// Check is the result of a check that an order has passed. If the order is already stored, and would no longer be valid as a
-// new order, only IntentID is set.
+// Check is the result of a check that an order has passed. If the order is already stored, IntentID is set and the lists are empty.
 type Check struct {
 	Shop         string `json:"shop,omitzero"`
 	OrderID      int64  `json:"order_id,omitzero"`

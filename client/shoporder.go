@@ -112,7 +112,8 @@ type NextOrder struct {
 	Pieces int `json:"pieces,omitzero"`
 
 	// WaitsFor is the id of an unfinished intent, if any. The order gets LabelVersionConflict until that intent has
-	// ended or is cancelled.
+	// ended or is cancelled. A replacement still names a cancelled intent until it has ended, because the carrier may charge
+	// for both if you do not wait.
 	WaitsFor string `json:"waits_for,omitzero"`
 }
 

@@ -26,7 +26,7 @@ func (c *Client) Stop(ctx context.Context, id ShopOrderID, revision int64) (Shop
 }
 
 // Resume allows new orders for a stopped shop's order. It revives no cancelled order or voided label, so use
-// [ShopOrder.Replacement] to ship a parcel after all. The revision works as for [Client.Stop].
+// [ShopOrder.Replacement] to ship a parcel after all, once it has no [NextOrder.WaitsFor]. The revision works as for [Client.Stop].
 func (c *Client) Resume(ctx context.Context, id ShopOrderID, revision int64) (ShopOrder, error) {
 	return c.setStopped(ctx, "resuming", id, revision, false)
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/json/jsontext"
 	"fmt"
 	"runtime/debug"
+	"slices"
 	"strings"
 
 	"golang.org/x/sync/errgroup"
@@ -86,44 +87,64 @@ func (i *Item) SetBody(body []byte) error {
 	return nil
 }
 
-// SubmitBatch concurrently submits or checks the items that have no Err. Items that share a key run in
-// sequence, so the first wins.
+// SubmitBatch submits or checks the items that have no Err. They run concurrently, except that the first of those which share a key
+// or a parcel wins.
 func (s *Service) SubmitBatch(ctx context.Context, callerID, requestID string, items []*Item) {
-	checked := make([]*vetted, len(items))
-	submit := func(i int) {
-		item := items[i]
-		defer func() { // The transport cannot recover a panic in these goroutines.
-			if p := recover(); p != nil {
-				item.Err = fmt.Errorf("panic: %v\n%s", p, debug.Stack())
-			}
-		}()
-		if r := (Request{CallerID: callerID, RequestID: requestID, Key: item.Key, Body: item.Body}); item.ValidateOnly {
-			checked[i] = s.vet(ctx, r)
-		} else {
-			item.Result, item.Err = s.Submit(ctx, r)
-		}
-	}
-	byKey := make(map[string][]int, len(items))
+	items = slices.DeleteFunc(slices.Clone(items), func(item *Item) bool { return item.Err != nil })
+	orders := make([]*vetted, len(items))
 	for i, item := range items {
-		if item.Err == nil {
-			byKey[item.Key] = append(byKey[item.Key], i)
+		orders[i] = &vetted{request: Request{CallerID: callerID, RequestID: requestID, Key: item.Key, Body: item.Body}}
+	}
+	concurrently(orders, func(o *vetted) { s.vet(ctx, o) })
+	if slices.ContainsFunc(items, func(item *Item) bool { return item.ValidateOnly }) {
+		s.check(ctx, orders...)
+	} else {
+		for _, round := range rounds(orders) {
+			concurrently(round, func(o *vetted) { o.result, o.err = s.submit(ctx, o) })
 		}
 	}
+	for i, o := range orders {
+		items[i].Result, items[i].Err = o.result, o.err
+	}
+}
+
+// rounds divides orders so that each comes after the earlier ones with which it shares its key or a parcel.
+func rounds(orders []*vetted) (all [][]*vetted) {
+	taken := map[any]int{} // the number of rounds after which a key or a parcel is free
+	for _, o := range orders {
+		needs := []any{o.request.Key}
+		for piece := 0; o.Parcel.ParcelNo > 0 && piece < o.Shipment.PieceCount(); piece++ {
+			needs = append(needs, [3]any{o.Parcel.Shop, o.Parcel.Order(), int(o.Parcel.ParcelNo) + piece})
+		}
+		var round int
+		for _, need := range needs {
+			round = max(round, taken[need])
+		}
+		for _, need := range needs {
+			taken[need] = round + 1
+		}
+		if round == len(all) {
+			all = append(all, nil)
+		}
+		all[round] = append(all[round], o)
+	}
+	return all
+}
+
+// concurrently calls do for each order. A panic becomes that order's error, because the transport cannot recover it in these goroutines.
+func concurrently(orders []*vetted, do func(*vetted)) {
 	var group errgroup.Group
 	group.SetLimit(batchConcurrency)
-	for _, sameKey := range byKey {
+	for _, o := range orders {
 		group.Go(func() error {
-			for _, i := range sameKey {
-				submit(i)
-			}
+			defer func() {
+				if p := recover(); p != nil {
+					o.err = fmt.Errorf("panic: %v\n%s", p, debug.Stack())
+				}
+			}()
+			do(o)
 			return nil
 		})
 	}
-	_ = group.Wait() // Errors are kept per item.
-	s.check(ctx, checked...)
-	for i, o := range checked {
-		if o != nil {
-			items[i].Result, items[i].Err = o.result, o.err
-		}
-	}
+	_ = group.Wait() // Errors are kept per order.
 }

@@ -8,15 +8,13 @@ import (
 	"slices"
 	"uuid"
 
-	"golang.org/x/sync/errgroup"
-
 	"waybill/carrier"
 	"waybill/carrier/catalog"
 	"waybill/outbox/accept"
 	"waybill/outbox/problem"
 )
 
-// Check describes an order that would be accepted, or that is already stored.
+// Check describes an order that would be accepted. It is empty for one that is already stored.
 type Check struct {
 	// Choices can take the shipment, and Skipped cannot. Both are in the order in which they are listed.
 	Choices []CheckedChoice `json:"choices"`
@@ -42,37 +40,30 @@ type Warning struct {
 	Detail  string `json:"detail"`
 }
 
-// check sets the results that the orders would get if they were sent together. It ignores nil orders, stores nothing and asks no carrier.
+// check sets the results that the orders would get if they were sent together. It stores nothing and asks no carrier.
 //
 // A batch is repeated until its orders have finished, so a version may follow one that is in the same batch. Such a version's conflict
 // counts only if the earlier version is refused.
 func (s *Service) check(ctx context.Context, orders ...*vetted) {
-	orders = slices.DeleteFunc(slices.Clone(orders), func(o *vetted) bool { return o == nil })
-	slices.SortStableFunc(orders, func(a, b *vetted) int { return cmp.Compare(a.Parcel.LabelVersion, b.Parcel.LabelVersion) })
-	var tried []*vetted
-	var submissions []accept.Submission
-	var lookups errgroup.Group
-	lookups.SetLimit(batchConcurrency)
-	for _, o := range orders {
+	byVersion := slices.SortedStableFunc(slices.Values(orders), func(a, b *vetted) int { return cmp.Compare(a.Parcel.LabelVersion, b.Parcel.LabelVersion) })
+	var tried, refused []*vetted
+	for _, o := range byVersion {
 		if o.err == nil || slices.ContainsFunc(tried, o.waitsFor) {
-			tried, submissions = append(tried, o), append(submissions, o.Submission)
-			continue
+			tried = append(tried, o)
+		} else {
+			refused = append(refused, o)
 		}
-		lookups.Go(func() error {
-			o.result, o.err = s.replayOrRefuse(ctx, o.request, o.known, o.err)
-			return nil
-		})
 	}
-	_ = lookups.Wait() // Errors are kept per order.
-	answers, err := s.Outbox.Orders.Check(ctx, submissions)
+	concurrently(refused, func(o *vetted) { o.result, o.err = s.replayOrRefuse(ctx, o.request, o.known, o.err) })
+	answers, err := s.try(ctx, tried)
 	var stored []*vetted
-	for i, o := range tried {
-		switch {
+	for _, o := range tried {
+		switch answer := answers[o]; {
 		case err != nil:
 			o.err = fmt.Errorf("checking: %w", err)
-		case o.err == nil || answers[i].Kind != accept.Accepted || slices.ContainsFunc(stored, o.waitsFor):
-			o.result, o.err = s.resultOf(answers[i], o.Submission), nil
-			if o.result.Unfinished() || o.result.Kind == accept.Final {
+		case o.err == nil || answer.Kind != accept.Accepted || slices.ContainsFunc(stored, o.waitsFor):
+			o.result, o.err = s.resultOf(answer, o.Submission), nil
+			if o.result.Unfinished() || answer.Kind == accept.Final {
 				stored = append(stored, o)
 			}
 		}
@@ -80,6 +71,23 @@ func (s *Service) check(ctx context.Context, orders ...*vetted) {
 	for _, o := range orders {
 		s.pass(o)
 	}
+}
+
+// try inserts orders in the rounds of a batch, and rolls them back.
+func (s *Service) try(ctx context.Context, orders []*vetted) (map[*vetted]accept.Answer, error) {
+	divided := rounds(orders)
+	submissions := make([][]accept.Submission, len(divided))
+	for i, round := range divided {
+		for _, o := range round {
+			submissions[i] = append(submissions[i], o.Submission)
+		}
+	}
+	answers, err := s.Outbox.Orders.Check(ctx, submissions...)
+	byOrder, inserted := make(map[*vetted]accept.Answer, len(orders)), slices.Concat(divided...)
+	for i, answer := range answers {
+		byOrder[inserted[i]] = answer
+	}
+	return byOrder, err
 }
 
 // waitsFor reports whether the order is refused only until an earlier one has finished.
@@ -98,7 +106,7 @@ func (s *Service) pass(o *vetted) {
 		return
 	}
 	r.Answer, r.Check = accept.Answer{IntentID: r.IntentID}, new(Check)
-	if r.Carrier == "" { // It was stored under earlier rules.
+	if r.IntentID != uuid.Nil() { // A stored order keeps the choices that it was accepted with.
 		return
 	}
 	r.Check.Normalized = o.Normalized.Pointers()

@@ -1,12 +1,14 @@
 package order
 
 import (
+	"cmp"
 	"maps"
 	"math"
 	"slices"
 	"strings"
 	"uuid"
 
+	"waybill/carrier"
 	"waybill/outbox/machine"
 	"waybill/outbox/query"
 	"waybill/outbox/shippable"
@@ -66,7 +68,7 @@ type Next struct {
 	// Pieces is the number of boxes that must be replaced together, or 0 for one.
 	Pieces int `json:"pieces,omitzero"`
 
-	// WaitsFor is an intent that must first end or be cancelled.
+	// WaitsFor is an intent that must first end or be cancelled. A replacement also waits for a cancelled one that may have a label.
 	WaitsFor uuid.UUID `json:"waits_for,omitzero"`
 }
 
@@ -78,7 +80,7 @@ const returnOffset = 10_000
 type version struct {
 	*query.Intent
 
-	label *query.Label
+	label *query.Tracking
 }
 
 // versions lists the versions that cover one parcel number, oldest first.
@@ -91,8 +93,8 @@ func (all versions) of(returns bool) versions {
 // numbers maps each parcel number of an order to its versions, in both directions.
 type numbers map[int64]versions
 
-func newNumbers(intents []query.Intent, labels []query.Label) numbers {
-	byIntent := make(map[uuid.UUID]*query.Label, len(labels))
+func newNumbers(intents []query.Intent, labels []query.Tracking) numbers {
+	byIntent := make(map[uuid.UUID]*query.Tracking, len(labels))
 	for i := range labels {
 		byIntent[labels[i].IntentID] = &labels[i]
 	}
@@ -118,7 +120,8 @@ func (v version) numbers() (all []int64) {
 
 func (all numbers) isBox(n int64) bool { return len(all[n].of(false)) > 0 }
 
-func newContents(intents []query.Intent, labels []query.Label, stopped bool) Contents {
+// newContents needs the histories of the multi-piece labels that have been scanned.
+func newContents(intents []query.Intent, labels []query.Tracking, stopped bool) Contents {
 	all := newNumbers(intents, labels)
 	sorted := slices.Sorted(maps.Keys(all))
 	c := Contents{NextParcelNo: 1}
@@ -180,6 +183,9 @@ func (all numbers) replacement(n int64, deciding version) Next {
 	first, pieces := all.shipmentOf(n)
 	next := all.next(first)
 	next.Pieces, next.VoidPrevious = pieces, !deciding.left() && !deciding.obstacles().Has(shippable.Test)
+	if open, ok := all[n].of(false).latest(func(v version) bool { return v.label == nil && !v.State.Final() }); ok {
+		next.WaitsFor = cmp.Or(next.WaitsFor, open.ID)
+	}
 	return next
 }
 
@@ -225,7 +231,13 @@ func (all versions) latest(condition func(version) bool) (version, bool) {
 
 func (v version) buying() bool { return v.label == nil && !v.State.Final() && v.CancelledBy == "" }
 
+// left reports whether the carrier has scanned any of the version's boxes.
 func (v version) left() bool { return v.label != nil && v.label.Scan.State == string(void.Scanned) }
+
+// pieceLeft reports whether the carrier is known to have scanned one box, counted from 0.
+func (v version) pieceLeft(piece int) bool {
+	return v.left() && (v.label.Pieces == "" || piece < len(v.label.Histories) && v.label.Histories[piece].Scan().State == carrier.Scanned)
+}
 
 func (v version) obstacles() (all shippable.Obstacles) {
 	for _, o := range strings.Fields(value(v.label).Standing.Obstacles) {
@@ -236,10 +248,11 @@ func (v version) obstacles() (all shippable.Obstacles) {
 
 // verdict returns the verdict on the version's piece with a parcel number.
 func (v version) verdict(n int64, stopped bool) Verdict {
-	verdict := Verdict{IntentID: v.ID, Reason: v.reason(stopped)}
+	piece := int(n - int64(v.Parcel.ParcelNo))
+	verdict := Verdict{IntentID: v.ID, Reason: v.reason(piece, stopped)}
 	if v.label != nil {
 		verdict.LabelID, verdict.Warning = v.label.ID, v.label.Warning
-		verdict.TrackingNo, verdict.Document = v.label.Piece(int(n - int64(v.Parcel.ParcelNo)))
+		verdict.TrackingNo, verdict.Document = v.label.Piece(piece)
 	}
 	if verdict.MayShip = verdict.Reason == ""; !verdict.MayShip {
 		verdict.Document = ""
@@ -247,10 +260,10 @@ func (v version) verdict(n int64, stopped bool) Verdict {
 	return verdict
 }
 
-// reason says why the version may not ship, or is empty.
-func (v version) reason(stopped bool) string {
+// reason says why one of the version's boxes may not ship, or is empty.
+func (v version) reason(piece int, stopped bool) string {
 	switch obstacles := v.obstacles(); {
-	case v.left():
+	case v.pieceLeft(piece):
 		return reasonShipped
 	case stopped:
 		return reasonStopped

@@ -74,7 +74,7 @@ func (r Result) Err() error {
 		return fmt.Errorf("no answer for %q", r.Kind)
 	}
 	if r.SameBatch {
-		refused.Document.Detail = "Another order in this batch has the same key or parcel, with other values. Only one of them can be bought."
+		refused.Document.Detail = "Another order in this batch has the same key or parcel, with other values. Only the first is bought."
 	}
 	refused.Document.Reason = cmp.Or(refused.Document.Reason, r.Waiting.Reason)
 	refused.Document.CarrierCode, refused.Document.CarrierMessage = r.Waiting.CarrierCode, r.Waiting.CarrierMessage
@@ -85,5 +85,6 @@ func (r Result) Err() error {
 }
 
 func errStopped() *problem.Error {
-	return problem.Refuse(problem.OrderStopped, "This order is stopped, and accepts only returns. Nothing was stored. To ship the parcel, resume the order first.")
+	return problem.Refuse(problem.OrderStopped,
+		"The shop's order is stopped, and accepts only returns. Nothing was stored. To ship the parcel, first resume it at /v1/shop-order/stop.")
 }

@@ -7,6 +7,7 @@ import (
 	"waybill/outbox/revise"
 	"waybill/outbox/stop"
 	"waybill/outbox/strictjson"
+	"waybill/outbox/void"
 )
 
 // ShopOrder is one caller's part of a shop's order.
@@ -34,7 +35,16 @@ func (s *Service) ShopOrder(ctx context.Context, callerID, shop, orderID string)
 	if len(o.Intents) > 0 {
 		o.Name.Quoted = o.Intents[0].Parcel.Quoted
 	}
-	o.Contents = newContents(o.Intents, o.Labels, o.Stopped)
+	labels := make([]query.Tracking, len(o.Labels))
+	for i, l := range o.Labels {
+		labels[i].Label = l
+		if l.Pieces != "" && l.Scan.State == string(void.Scanned) { // Some of its boxes may still be in the warehouse.
+			if labels[i], err = s.Outbox.LabelTracking(ctx, callerID, l.ID); err != nil {
+				return ShopOrder{}, err
+			}
+		}
+	}
+	o.Contents = newContents(o.Intents, labels, o.Stopped)
 	return o, nil
 }
 

@@ -11,13 +11,18 @@ import (
 
 // Submit validates and stores an order, or finds the earlier order with the same key. It only checks an order that has validate_only.
 func (s *Service) Submit(ctx context.Context, r Request) (Result, error) {
-	o := s.vet(ctx, r)
+	o := &vetted{request: r}
+	s.vet(ctx, o)
+	return s.submit(ctx, o)
+}
+
+func (s *Service) submit(ctx context.Context, o *vetted) (Result, error) {
 	switch {
 	case value(o.known).validateOnly:
 		s.check(ctx, o)
 		return o.result, o.err
 	case o.err != nil:
-		return s.replayOrRefuse(ctx, r, o.known, o.err)
+		return s.replayOrRefuse(ctx, o.request, o.known, o.err)
 	}
 	started := s.Now()
 	answer, err := s.Outbox.Orders.Accept(ctx, o.Submission)
@@ -38,19 +43,20 @@ type vetted struct {
 	request Request
 	known   *fingerprints
 
-	// err is the order's refusal, or the error that kept it from being tested. A check also sets result.
+	// err is the order's refusal, or the error that kept it from being tested. Only a check or a batch sets result.
 	err    error
 	result Result
 }
 
-func (s *Service) vet(ctx context.Context, r Request) *vetted {
-	o := &vetted{request: r}
+// vet fills in an order that has only its request.
+func (s *Service) vet(ctx context.Context, o *vetted) {
+	r := o.request
 	o.Submission, o.known, o.err = s.prepare(r, s.Carriers.For(r.CallerID), rules{})
 	if o.err == nil {
 		var readErr error
 		if o.err, readErr = s.refusePadding(ctx, o.Parcel); readErr != nil {
 			o.err = readErr
-			return o
+			return
 		}
 	}
 	if o.known != nil && (o.err != nil || skipped(o.Submission) > 0) {
@@ -59,7 +65,6 @@ func (s *Service) vet(ctx context.Context, r Request) *vetted {
 	if o.err == nil {
 		o.err = s.checkVersion(ctx, o.Submission)
 	}
-	return o
 }
 
 func (s *Service) resultOf(answer accept.Answer, submission accept.Submission) Result {

@@ -293,6 +293,17 @@ func TestReplacedOrderStaysInReviewIfALabelWasShown(t *testing.T) {
 	require.Equal(t, machine.SettledByPerson, b.intent().SettledBy)
 }
 
+func TestAReturnDoesNotReplaceAnOrderInDoubt(t *testing.T) {
+	t.Parallel()
+	b := setupRisk(t, blind)
+	b.loseResponse()
+	b.requestReview()
+	back := version(b.order, 2)
+	back.Shipment.Return = true
+	b.replace(back)
+	require.Equal(t, machine.SettledByPerson, b.intent().SettledBy)
+}
+
 func TestReplacedOrderAndARestore(t *testing.T) {
 	t.Parallel()
 	t.Run("Concerned", func(t *testing.T) {

@@ -75,3 +75,20 @@ func TestCancellingAReplacementAsksAboutTheEarlierLabel(t *testing.T) {
 	}
 	require.Len(t, v.listed("/orders?view=voiding"), 2)
 }
+
+func TestAnOrdersPageShowsItsStopAndItsReturns(t *testing.T) {
+	t.Parallel()
+	f := setup(t, Settings{})
+	lead := f.signIn(caller.Operator)
+	id, _ := f.bought("1001", "T1")
+	const stopped, isReturn = "has stopped this whole order", "version 1</a><small>Return</small>"
+	require.NotContains(t, lead.get("/orders/"+id).body, isReturn)
+	f.set(id, `{"return": true}`)
+	f.exec(`
+		INSERT INTO order_stops (order_name, shop, caller_id, numeric_id, stopped, revision, changed_at)
+		SELECT coalesce(order_text, order_id::text), shop, caller_id, 0, true, 2, now() FROM label_intents`)
+	require.Contains(t, lead.get("/orders/"+id).body, stopped)
+	require.Contains(t, lead.get("/orders/"+id).body, isReturn)
+	f.exec(`UPDATE order_stops SET stopped = false`)
+	require.NotContains(t, lead.get("/orders/"+id).body, stopped)
+}

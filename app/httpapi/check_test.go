@@ -70,6 +70,7 @@ func TestCheckingAnOrder(t *testing.T) {
 		got = b.post(t, sent.checked())
 		require.Equal(t, http.StatusOK, got.status, "a check never returns a label")
 		require.Equal(t, id, got.intentID(t))
+		require.Equal(t, "[]", gjson.Get(got.body, "choices").Raw, "today's choices are not those of the stored order")
 	})
 
 	t.Run("ReturnsTheErrorsOfStoredOrders", func(t *testing.T) {
@@ -117,6 +118,23 @@ func TestCheckingAnOrder(t *testing.T) {
 			`[400,"invalid_request"]`, `[409,"label_version_conflict"]`,
 		}, got)
 	})
+}
+
+func TestTheFirstOfTwoConflictingOrdersWins(t *testing.T) {
+	t.Parallel()
+	b := setup(t)
+	var orders []testOrder
+	for n := range 50 {
+		o := shopOrder{b, t, "a", fmt.Sprint(n)}
+		rival := o.version(2, 1, "").with("900", "901")
+		rival.key = fmt.Sprint("a", n)
+		orders = append(orders, o.version(2, 1, ""), rival, o.version(1, 1, `"pieces": `+threePieces+`, `))
+	}
+	for _, fields := range []string{onlyCheck, ""} {
+		for i, result := range b.sendBatch(t, fields, orders...) {
+			require.Equal(t, i%3 > 0, result.Get("problem.code").Str == string(problem.ParcelAlreadyLabelled), "%s%d: %s", fields, i, result)
+		}
+	}
 }
 
 // generated returns an order that has a shop's usual mistakes, or that meets one of the orders of earlier batches.

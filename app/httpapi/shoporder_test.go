@@ -105,6 +105,19 @@ func TestReadingAShopsOrder(t *testing.T) {
 		o.accepted(t, o.version(2, 2, ""))
 	})
 
+	t.Run("SaysWhichBoxesOfAShipmentHaveLeft", func(t *testing.T) {
+		t.Parallel()
+		o := shopOrder{b, t, "a", "half"}
+		label := o.buy(1, 1, `"pieces": `+threePieces+`, `)
+		b.sql(t, `UPDATE labels SET pieces = 3 WHERE label_id = $1`, label)
+		b.sql(t, `INSERT INTO label_pieces (label_id, piece_no, tracking_no, carrier_piece_id) SELECT $1, n, 'P' || n, n FROM generate_series(1, 3) AS n`, label)
+		b.sql(t, `
+			INSERT INTO label_tracking (label_id, carrier, caller_id, ship_date, ships_at, rank, state, scan_recorded_at, histories)
+			VALUES ($1, 'sim', 'fulfilment', now(), now(), 1, 'scanned', now(), '[{"events": []}, {"events": [{"kind": "in_transit"}]}]')`, label)
+		require.Equal(t, `[[true,false,true],["shipped"],[]]`, o.read("[parcels.#.may_ship,parcels.#.reason,parcels.#.next_replacement.void_previous]"))
+		require.Equal(t, `["stopped","shipped","stopped"]`, gjson.Get(o.set(true).body, "parcels.#.reason").Raw)
+	})
+
 	t.Run("RefusesANameThatMayBeAMistake", func(t *testing.T) {
 		t.Parallel()
 		for _, query := range []string{"", "?order_id=1", "?shop=a", "?shop=a&order_id=", "?shop=a&shop=b&order_id=1", "?shop=a&order_id=%00", "?shop=a&order=1"} {
@@ -143,6 +156,7 @@ func TestStoppingAShopsOrder(t *testing.T) {
 
 		require.Equal(t, `"v3"`, o.set(false).header.Get("ETag"))
 		require.Equal(t, `["cancelled","cancelled","cancelled"]`, o.read("parcels.#.reason"), "resuming revives nothing")
+		require.Equal(t, o.read("[parcels.2.intent_id]"), o.read("parcels.#.next_replacement.waits_for"), "a replacement could be charged twice")
 		o.buy(1, 3, "")
 		o.buy(4, 1, "")
 		require.Equal(t, `[true,false,false,true]`, o.read("parcels.#.may_ship"))

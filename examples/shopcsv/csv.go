@@ -30,7 +30,7 @@ var columns = []string{
 // weightColumn is optional, because Shopify exports no weights.
 const weightColumn = "Weight (g)"
 
-var aboutWeight = regexp.MustCompile(`(?i)weight`)
+var aboutWeight = regexp.MustCompile(`(?i)weight|\b(grams?|kgs?|lbs?|oz)\b`)
 
 // order is one order of the export, which ships as one parcel.
 type order struct {
@@ -158,6 +158,9 @@ func (o *order) merge(header, row []string) {
 	}
 }
 
+// date matches a date in the usual orders of its parts, but not a placeholder such as 0000-00-00.
+var date = regexp.MustCompile(`^(20\d\d|0?[1-9]|[1-3]\d)[-./]\w+[-./]\d+`)
+
 // interpret builds the order's request, and decides from the shop's statuses whether to send it.
 func (o *order) interpret(defaults client.LabelRequest) {
 	c, r := o.cells, &o.request
@@ -179,7 +182,7 @@ func (o *order) interpret(defaults client.LabelRequest) {
 	switch {
 	case o.name == "":
 		o.review("unreadable", "The row has no order number in the column Name.")
-	case cancelled != "" && !strings.ContainsAny(cancelled, "0123456789"):
+	case cancelled != "" && !date.MatchString(cancelled):
 		o.review("unreadable", fmt.Sprintf("Cancelled at is %q. It must be a date, or empty.", cancelled))
 	case cancelled != "" && (fulfilment == "fulfilled" || fulfilment == "partial"):
 		o.review("cancelled", "The parcel may have left, so its label was not voided.")

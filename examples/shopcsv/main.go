@@ -37,6 +37,7 @@ type station struct {
 	dir       string
 	printer   []string
 	accepted  []string
+	again     []string
 	checkOnly bool
 	wait      time.Duration
 }
@@ -82,12 +83,14 @@ func configure() (s station, err error) {
 	format := flag.String("format", "pdf", "pdf, png or zpl")
 	printer := flag.String("print", "lp", "the `command` that prints a file, with arguments separated by spaces")
 	accepted := flag.String("accept", "", "the `orders` to buy despite a warning, separated by commas")
+	again := flag.String("again", "", "the changed, cancelled or voided `orders` that get a new label, separated by commas")
 	flag.StringVar(&s.dir, "dir", "labels", "the `folder` that records what was ordered and printed")
 	flag.BoolVar(&s.checkOnly, "check", false, "only check: buy, stop and print nothing")
 	wait := flag.Int("wait", 120, "how many `seconds` to wait for the carriers")
 	flag.Parse()
 	s.wait = time.Duration(*wait) * time.Second
-	d.LabelFormat, s.printer, s.accepted = client.Format(*format), strings.Fields(*printer), strings.Split(*accepted, ",")
+	d.LabelFormat, s.printer = client.Format(*format), strings.Fields(*printer)
+	s.accepted, s.again = strings.Split(*accepted, ","), strings.Split(*again, ",")
 	if flag.NArg() != 1 || d.Shop == "" || len(s.printer) == 0 {
 		return s, errors.New("usage: shopcsv -shop NAME [FLAGS] FILE, where -help lists the flags")
 	}

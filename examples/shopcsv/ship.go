@@ -60,7 +60,14 @@ func (s station) ship(ctx context.Context, orders []*order) error {
 // refused lists the order if err is Waybill's refusal of it, and returns any other error.
 func (o *order) refused(err error) error {
 	if refusal, ok := errors.AsType[*client.Error](err); ok && errors.Is(err, client.ErrRefused) {
-		o.review("refused", refusal.Error())
+		detail := refusal.Detail
+		if len(refusal.Errors) > 0 {
+			detail = ""
+		}
+		for _, field := range refusal.Errors {
+			detail += field.Pointer + " " + field.Detail + ". "
+		}
+		o.review("refused", strings.TrimSpace(detail))
 		return nil
 	}
 	return err
@@ -82,15 +89,26 @@ func (s station) plan(ctx context.Context, o *order) (send bool, _ error) {
 	}
 	o.request.Metadata = &client.Metadata{digestKey: fmt.Sprintf("%x", sha256.Sum256(values))}
 	read, err := s.waybill.ShopOrder(ctx, o.request.ShopOrderID())
+	again := slices.ContainsFunc(s.again, is(o.name))
+	if err == nil && again && read.Stopped && !s.checkOnly {
+		read, err = s.waybill.Resume(ctx, o.request.ShopOrderID(), read.Revision)
+	}
 	if err != nil || len(read.Parcels) != 1 {
 		return err == nil && len(read.Parcels) == 0, err
 	}
-	// Order again only while the parcel has no usable label, so that a repeated run cannot buy a second one.
+	// Order again only while the parcel has no label with these values, so that a repeated run cannot buy another one.
 	parcel, intent := firstParcel(read)
-	corrected := intent.Metadata.Get(digestKey) != "" && o.differsFrom(intent) &&
-		(parcel.Reason == "voided" || parcel.Reason == "no_label" && intent.Reason == "refused")
-	o.request.LabelVersion = parcel.NextReplacement.LabelVersion
-	return corrected || parcel.Reason == "no_label" && intent.Reason == "unavailable", nil
+	next, changed := parcel.NextReplacement, intent.Metadata.Get(digestKey) != "" && o.differsFrom(intent)
+	o.request.LabelVersion, o.request.VoidPrevious = next.LabelVersion, next.VoidPrevious
+	switch parcel.Reason {
+	case "", "needs_confirmation":
+		send = again && changed
+	case "cancelled", "voided":
+		send = again
+	case "no_label":
+		send = again || intent.Reason == "unavailable" || intent.Reason == "refused" && changed
+	}
+	return send && next.WaitsFor == "", nil
 }
 
 // firstParcel returns the first parcel of an order that has one, and the version that decides whether it may ship.
@@ -113,7 +131,7 @@ func (s station) stop(ctx context.Context, o *order) error {
 	case err != nil:
 		return err
 	case len(read.Labels) > 0:
-		o.review("cancelled", "The order is stopped. Keep its box back, and destroy any printed label.")
+		o.review("cancelled", "The order is stopped. Keep its box back, and destroy any printed label. If the box has left, ask the carrier to intercept it.")
 	default:
 		o.done("cancelled", "The order is stopped.")
 	}
@@ -177,7 +195,7 @@ func (s station) finish(ctx context.Context, o *order, mayWait bool) error {
 	buying := parcel.Reason == "pending" || parcel.Reason == "in_doubt"
 	switch {
 	case o.differsFrom(intent) && (buying || parcel.MayShip):
-		o.review("changed", "The label was ordered with other values. Keep the box back, void the label in the console, and run the program again.")
+		o.review("changed", "The label was ordered with other values, and may be printed. Unless the box has left, destroy that label and name the order in -again.")
 	case parcel.MayShip && s.checkOnly:
 		o.done("bought", parcel.TrackingNo)
 	case parcel.MayShip:

@@ -13,6 +13,7 @@ import (
 	"waybill/carrier"
 	"waybill/outbox/query"
 	"waybill/outbox/shippable"
+	"waybill/outbox/stop"
 	"waybill/storage/accountid"
 	"waybill/storage/archive"
 	"waybill/storage/document"
@@ -75,6 +76,9 @@ type Parcel struct {
 
 	// HasForms is true if paperwork must travel with the parcel.
 	HasForms, HeldByOperator, Return bool
+
+	// OrderStopped is true while the caller has stopped the shop's whole order.
+	OrderStopped bool
 
 	// Customer is the recipient, or the sender of a return. It is empty unless personal data was asked for.
 	Customer carrier.Address `db:"-"`
@@ -141,7 +145,7 @@ func (s Store) Load(ctx context.Context, ids []uuid.UUID, personal bool) ([]Parc
 			CASE WHEN scan.state IS NULL THEN `+shippable.ConfirmationsOf("l")+` END AS confirmations,
 			ARRAY(SELECT v.intent_id FROM `+shippable.Versions("i")+` WHERE v.state = 'live') AS live_versions, is_return(i.intent_id) AS return,
 			(l.forms_due OR l.warning = $3) IS TRUE OR EXISTS (SELECT FROM label_forms WHERE label_id = l.label_id AND kind <> ALL ($4) OFFSET 0) AS has_forms,
-			i.settled_by IS NOT DISTINCT FROM 'person' AS manual,
+			i.settled_by IS NOT DISTINCT FROM 'person' AS manual, `+stop.StoppedSQL("i")+` AS order_stopped,
 			coalesce(CASE WHEN i.state = 'in_doubt' THEN (
 				SELECT reason FROM carrier_calls WHERE intent_id = i.intent_id ORDER BY call_id + 0 DESC LIMIT 1
 			) END, '') AS last_reason,

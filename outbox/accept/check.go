@@ -2,6 +2,7 @@ package accept
 
 import (
 	"context"
+	"slices"
 	"uuid"
 
 	"github.com/jackc/pgx/v5"
@@ -9,27 +10,29 @@ import (
 	"waybill/outbox/internal/txn"
 )
 
-// Check returns the answers that one caller's submissions would get if they were accepted together, and stores nothing. It inserts
-// them as [Service.Accept] does and rolls back, so the same constraints decide. Of two submissions for one parcel, the first wins.
-func (s *Service) Check(ctx context.Context, subs []Submission) ([]Answer, error) {
-	if len(subs) == 0 {
+// Check returns the answers that one caller's submissions would get if each round were accepted after the one before. It inserts them
+// as [Service.Accept] does and rolls back, so the same constraints decide and nothing is stored. No round may be empty.
+func (s *Service) Check(ctx context.Context, rounds ...[]Submission) ([]Answer, error) {
+	if len(rounds) == 0 {
 		return nil, nil
 	}
-	orders, own := make([]order, len(subs)), make(map[uuid.UUID]bool, len(subs))
-	for i, sub := range subs {
-		o, err := newOrder(sub, s.cfg.Now())
-		if err != nil {
-			return nil, err
+	orders, own := make([][]order, len(rounds)), map[uuid.UUID]bool{}
+	for i, round := range rounds {
+		for _, sub := range round {
+			o, err := newOrder(sub, s.cfg.Now())
+			if err != nil {
+				return nil, err
+			}
+			o.rolledBack = true
+			orders[i], own[o.intentID] = append(orders[i], o), true
 		}
-		o.rolledBack = true
-		orders[i], own[o.intentID] = o, true
 	}
 	answers, err := s.insertAndRollBack(ctx, orders)
 	if err != nil {
 		return nil, txn.ReadError("check", err)
 	}
-	for i := range answers {
-		if answers[i], err = s.resolveArchived(ctx, answers[i], subs[i]); err != nil {
+	for i, sub := range slices.Concat(rounds...) {
+		if answers[i], err = s.resolveArchived(ctx, answers[i], sub); err != nil {
 			return nil, err
 		}
 		if a := &answers[i]; own[a.IntentID] {
@@ -39,15 +42,21 @@ func (s *Service) Check(ctx context.Context, subs []Submission) ([]Answer, error
 	return answers, nil
 }
 
-func (s *Service) insertAndRollBack(ctx context.Context, orders []order) (answers []Answer, err error) {
-	release, err := s.cfg.Checks.Acquire(ctx, orders[0].CallerID)
+func (s *Service) insertAndRollBack(ctx context.Context, rounds [][]order) (answers []Answer, err error) {
+	release, err := s.cfg.Checks.Acquire(ctx, rounds[0][0].CallerID)
 	if err != nil {
 		return nil, err
 	}
 	defer release()
-	err = s.cfg.Txn.Rehearse(ctx, func(ctx context.Context, tx pgx.Tx) (err error) {
-		answers, err = s.insert(ctx, tx, orders)
-		return err
+	err = s.cfg.Txn.Rehearse(ctx, func(ctx context.Context, tx pgx.Tx) error {
+		for _, orders := range rounds {
+			decided, err := s.insert(ctx, tx, orders)
+			if err != nil {
+				return err
+			}
+			answers = append(answers, decided...)
+		}
+		return nil
 	})
 	if changedMeanwhile(err) {
 		err = txn.Transient(err)

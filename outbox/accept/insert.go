@@ -92,7 +92,7 @@ func insertIntents(ctx context.Context, tx pgx.Tx, orders []order) (accepted, st
 				AND NOT EXISTS (SELECT FROM archived_duplicates(caller_id, idem_key, order_id, order_text, shop, parcel_no, label_version) OFFSET 0)
 			-- The trigger label_intents_overlap takes its locks in this order, exclusive ones first.
 			ORDER BY CASE WHEN parcel_no > 1 OR label_version > 1 OR pieces > 1 THEN parcel_lock(order_id, order_text) END,
-				pieces DESC, reference COLLATE "C", intent_id
+				pieces DESC, reference COLLATE "C"
 			-- Another key has the parcel, or this key had an intent before it was purged.
 			ON CONFLICT DO NOTHING
 			RETURNING intent_id

@@ -97,11 +97,18 @@ func OtherVersion(i, comparison, condition string) string {
 }
 
 // LaterVersion is true if the caller of an intent i has ordered a later version of any of its parcels.
-var LaterVersion = `EXISTS (
-	SELECT FROM all_intents AS o
-	WHERE ` + ShareParcel("o", "i") + ` AND o.label_version > i.label_version AND ` + SameCaller("o", "i") + `
-	OFFSET 0
-)`
+var LaterVersion = laterVersion("true")
+
+// Replacement is like [LaterVersion], but an outbound order and a return do not count for each other.
+var Replacement = laterVersion("is_return(o.intent_id) = is_return(i.intent_id)")
+
+func laterVersion(condition string) string {
+	return `EXISTS (
+		SELECT FROM all_intents AS o
+		WHERE ` + ShareParcel("o", "i") + ` AND o.label_version > i.label_version AND ` + SameCaller("o", "i") + ` AND ` + condition + `
+		OFFSET 0
+	)`
+}
 
 // EarlierUnfinished is true if an intent i has an earlier version o that is unfinished, and is not exempt by the
 // given condition. Only a recovery accepts such an order.

@@ -31,7 +31,7 @@ var saleShown = `(
 var selectReplaced = `
 	SELECT i.intent_id FROM label_intents AS i
 	WHERE i.settled_by IS NOT NULL AND CASE WHEN i.cancelled_by IS NOT NULL THEN
-		` + query.Settleable + ` AND NOT ` + saleShown + ` AND NOT ` + recovery.ConcernsSQL + ` AND ` + query.LaterVersion + `
+		` + query.Settleable + ` AND NOT ` + saleShown + ` AND NOT ` + recovery.ConcernsSQL + ` AND ` + query.Replacement + `
 	END`
 
 // Replaced settles the orders in doubt that their caller has cancelled and replaced with a later version. All fields are

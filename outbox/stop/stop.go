@@ -56,12 +56,17 @@ type State struct {
 	Revision int64
 }
 
-// RefusesSQL returns the condition that a stop refuses a new intent i. The trigger label_intents_not_stopped has the same condition.
-func RefusesSQL(i string) string {
-	return fmt.Sprintf(`CASE WHEN (
+// StoppedSQL returns the condition that the shop's order of an intent i is stopped.
+func StoppedSQL(i string) string {
+	return fmt.Sprintf(`((
 		SELECT s.stopped FROM order_stops AS s
 		WHERE s.order_name = coalesce(%[1]s.order_text, %[1]s.order_id::text) AND s.shop = %[1]s.shop AND s.caller_id = %[1]s.caller_id
-	) THEN %[1]s.cancelled_by IS NULL AND %[1]s.request ->> 'return' IS DISTINCT FROM 'true' ELSE false END`, i)
+	) IS TRUE)`, i)
+}
+
+// RefusesSQL returns the condition that a stop refuses a new intent i. The trigger label_intents_not_stopped has the same condition.
+func RefusesSQL(i string) string {
+	return fmt.Sprintf(`CASE WHEN %[2]s THEN %[1]s.cancelled_by IS NULL AND %[1]s.request ->> 'return' IS DISTINCT FROM 'true' ELSE false END`, i, StoppedSQL(i))
 }
 
 // stateSQL selects a [State] from the row s of an order, which may not exist.

@@ -165,13 +165,15 @@ func TestShopCSVThroughADay(t *testing.T) {
 	s.require(5, 5, "#6001 changed", "#6002 cancelled", "#6004 cancelled", "#6006 refused")
 	s.awaitCount(1, `SELECT count(*) FROM labels WHERE voided_at IS NOT NULL`)
 
-	s.keep("6001|6004")
-	_, err := s.caller.AwaitVoid(t.Context(), s.labelOf("#6001"))
-	require.NoError(t, err)
+	s.keep("6001|6002|6004|6006")
+	s.edit("#6002", "US,,2027-01-09,", "US,,,")
+	s.run(1)
+	s.require(5, 5, "#6001 changed", "#6002 not_shippable", "#6004 cancelled", "#6006 refused")
 	for range 2 {
-		s.run(1)
-		s.require(6, 6, "#6004 cancelled")
+		s.run(1, "-again=#6001,#6002,#6006")
+		s.require(8, 8, "#6004 cancelled")
 	}
+	s.awaitCount(2, `SELECT count(*) FROM labels WHERE voided_at IS NOT NULL`)
 	require.Len(t, s.carrier.voids(), 2, "a fulfilled order keeps its label")
 }
 
@@ -240,6 +242,7 @@ func TestShopCSVReadsSavedFiles(t *testing.T) {
 		strings.ReplaceAll(clean, "é", "\xe9"):            `save it as "CSV UTF-8"`,
 		strings.ReplaceAll(clean, "Cancelled at", "Note"): `lacks the columns ["Cancelled at"]`,
 		strings.ReplaceAll(clean, "(g)", "(kg)"):          `the column "Weight (kg)" is not understood`,
+		strings.ReplaceAll(clean, "Weight (g)", "Grams"):  `the column "Grams" is not understood`,
 		lines[0]:                                          "no orders",
 		strings.TrimSuffix(clean, ",,\n"):                 "line 4 has 15 cells, but the header has 17",
 	} {
@@ -253,6 +256,7 @@ func TestShopCSVReadsSavedFiles(t *testing.T) {
 		strings.ReplaceAll(clean, "#6002", ""):                   "no order number",
 		strings.ReplaceAll(clean, "'97205", "9720"):              "but the state is OR",
 		strings.ReplaceAll(clean, "paid", "pending"):             `Financial Status is "pending"`,
+		strings.ReplaceAll(clean, "US,,,", "US,,0000-00-00,"):    "must be a date",
 		strings.ReplaceAll(clean, "US,,,", "US,,N/A,"):           "must be a date",
 	} {
 		s.export = export

@@ -109,7 +109,9 @@ func (w *warehouse) checkBox(box order.Parcel, outbound []*version, piece int) {
 func (w *warehouse) requireAcceptable(next order.Next, of *version, isReturn bool) {
 	v := version{parcel: &parcel{shop: of.shop, order: of.order, no: int32(next.ParcelNo)}, number: int(next.LabelVersion), pieces: next.Pieces, isReturn: isReturn}
 	err := w.box.Orders.MayOrder(w.t.Context(), v.submission())
-	if next.WaitsFor != uuid.Nil() {
+	if awaited := last(where(of.versions, func(v *version) bool { return v.intentID == next.WaitsFor })); awaited != nil && awaited.cancelledBy != "" {
+		require.True(w.t, open(awaited) && !isReturn, "%+v: %s", next, of)
+	} else if next.WaitsFor != uuid.Nil() {
 		require.ErrorIs(w.t, err, accept.ErrVersionConflict, "%+v: %s", next, of)
 		return
 	}

@@ -236,8 +236,8 @@ func (w *warehouse) scanLate(v *version) {
 
 func (w *warehouse) recordScan(v *version, at moment) {
 	testdb.Exec(w.t, w.db, `INSERT INTO label_tracking (label_id, carrier, caller_id, ship_date, ships_at, rank) VALUES ($1, 'sim', $2, now(), now(), 1)`, v.labelID, callerID)
-	testdb.Exec(w.t, w.db, `UPDATE label_tracking SET state = 'scanned', scan_recorded_at = now(), scanned_at = $2 WHERE label_id = $1`,
-		v.labelID, columns.NullIfZero(at.at))
+	testdb.Exec(w.t, w.db, `UPDATE label_tracking SET state = 'scanned', scan_recorded_at = now(), scanned_at = $2, histories = $3 WHERE label_id = $1`,
+		v.labelID, columns.NullIfZero(at.at), slices.Repeat([]carrier.History{{Events: []carrier.Event{{Kind: carrier.EventInTransit}}}}, v.pieces))
 	v.scan(at)
 }
 

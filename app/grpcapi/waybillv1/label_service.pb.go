@@ -198,8 +198,8 @@ func (*CreateLabelResponse_Intent) isCreateLabelResponse_Result() {}
 
 func (*CreateLabelResponse_Check) isCreateLabelResponse_Result() {}
 
-// The result of a check that an order has passed. If the order is already stored, and would no longer be valid as a
-// new order, only intent_id is set.
+// The result of a check that an order has passed. If the order is already stored, intent_id is set and the lists are
+// empty.
 type Check struct {
 	state        protoimpl.MessageState `protogen:"open.v1"`
 	OrderId      string                 `protobuf:"bytes,1,opt,name=order_id,json=orderId,proto3" json:"order_id,omitempty"`
