@@ -82,7 +82,7 @@ var table = []mutant{
 	},
 	{
 		"a refusal keeps the key", "outbox/accept/insert.go",
-		one(`!accepted[o.intentID] {`, `false {`),
+		one(`&keyed[i]; !accepted[o.intentID] {`, `&keyed[i]; false {`),
 		"./outbox", "TestAccept/AnotherKeyForTheParcelIsRefusedAndLeavesNothing",
 		"a refusal has no effect",
 	},

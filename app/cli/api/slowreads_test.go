@@ -44,6 +44,7 @@ func listPaths(t *testing.T) []string {
 	readNothing := []string{
 		"/v1/openapi.json", "/console/help", "/console/months/progress", "/console/doubt/history", "/console/payments/import", "/console/uploads",
 		"/v1/carriers",                           // It reads one row for each account.
+		"/v1/shop-order",                         // It reads one order, and must not wait.
 		"/v1/intents", "/console/months/preview", // These need the parameters above.
 	}
 	return slices.DeleteFunc(paths, func(path string) bool { return strings.Contains(path, "{") || slices.Contains(readNothing, path) })
@@ -113,6 +114,7 @@ func TestSlowReadsDelayOnlySlowReads(t *testing.T) {
 	waiting := s.startReads(paths...)
 	require.Equal(t, http.StatusAccepted, s.post(t, 6).status)
 	succeed(s.api, "GET /labels/<label2>", `PUT /labels/<label2>/hold {"on": true}`, "DELETE /labels/<label2>", "DELETE /intents/<order6>")
+	succeed(s.api, "GET /shop-order?shop=&order_id=2", `PUT /shop-order/stop?shop=&order_id=2 {"on": true}`)
 	succeed(s.console, "GET /orders/<order1>", "POST /labels/<label1>/hold seen=<revision>&why=w",
 		"POST /labels/<label1>/void seen=<revision>&why=w", "POST /orders/<order5>/cancel why=w")
 
