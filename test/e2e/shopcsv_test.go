@@ -243,8 +243,8 @@ func TestShopCSVReadsSavedFiles(t *testing.T) {
 		strings.ReplaceAll(clean, "Cancelled at", "Note"): `lacks the columns ["Cancelled at"]`,
 		strings.ReplaceAll(clean, "(g)", "(kg)"):          `the column "Weight (kg)" is not understood`,
 		strings.ReplaceAll(clean, "Weight (g)", "Grams"):  `the column "Grams" is not understood`,
-		lines[0]:                                          "no orders",
-		strings.TrimSuffix(clean, ",,\n"):                 "line 4 has 15 cells, but the header has 17",
+		lines[0]:                          "no orders",
+		strings.TrimSuffix(clean, ",,\n"): "line 4 has 15 cells, but the header has 17",
 	} {
 		s.export = export
 		require.Contains(t, s.run(2, "-check"), message)
