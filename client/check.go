@@ -10,6 +10,9 @@ import (
 
 // Check is the result of a check that an order has passed. If the order is already stored, IntentID is set and the lists are empty.
 type Check struct {
+	// State is always "checked".
+	State string `json:"state"`
+
 	Shop         string `json:"shop,omitzero"`
 	OrderID      int64  `json:"order_id,omitzero"`
 	ParcelNo     int    `json:"parcel_no,omitzero"`

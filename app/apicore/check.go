@@ -9,6 +9,9 @@ import (
 
 // CheckBody is the response to an order with validate_only that has passed.
 type CheckBody struct {
+	// State lets a typed client tell a check from a label and an intent, which the same operation returns.
+	State string `json:"state"`
+
 	OrderID      jsontext.Value `json:"order_id,omitzero"`
 	Shop         string         `json:"shop,omitzero"`
 	ParcelNo     int32          `json:"parcel_no,omitzero"`
@@ -22,7 +25,9 @@ type CheckBody struct {
 
 // NewCheckBody returns the body for a result that has a Check.
 func NewCheckBody(r order.Result) CheckBody {
-	body := CheckBody{Shop: r.Parcel.Shop, ParcelNo: r.Parcel.ParcelNo, LabelVersion: r.Parcel.LabelVersion, Check: *r.Check, IntentID: r.IntentID}
+	body := CheckBody{
+		State: "checked", Shop: r.Parcel.Shop, ParcelNo: r.Parcel.ParcelNo, LabelVersion: r.Parcel.LabelVersion, Check: *r.Check, IntentID: r.IntentID,
+	}
 	if body.ParcelNo > 0 {
 		body.OrderID = r.Parcel.OrderJSON()
 	}

@@ -87,7 +87,7 @@ func TestContractsHaveTheSameFields(t *testing.T) {
 		httpOnly, grpcOnly string
 	}{
 		"LabelRequest": {message: &waybillv1.Order{}, grpcOnly: "/order_number"},
-		"Check":        {message: &waybillv1.Check{}},
+		"Check":        {message: &waybillv1.Check{}, httpOnly: "/state"},
 		"Label":        {message: &waybillv1.Label{}, httpOnly: "/state /document /pieces[]/document /changed_at"}, // gRPC has no lists.
 		"Intent": {message: &waybillv1.Intent{}, httpOnly: "/caller_id /timeline[]/carrier_message /timeline[]/actor /timeline[]/why " +
 			"/timeline[]/carrier_label_id /timeline[]/tracking_no"}, // Only operators see these.

@@ -179,6 +179,7 @@ var checkedAt = regexp.MustCompile(`"checked_at":"[^"]*"`)
 var addedFields = []*regexp.Regexp{
 	regexp.MustCompile(`,"status":"(active|voiding|voided|discarded)"|,"service_name":"\w+"|,"copies":1\b`),
 	regexp.MustCompile(`(,"state":"\w+")?,"health":"\w+"`),
+	regexp.MustCompile(`,"methods":\[\]`),
 	regexp.MustCompile(`,"tracking_url":"[^"]+"`),
 	regexp.MustCompile(`,"digest":"[0-9a-f]{16}"`),
 	regexp.MustCompile(`,"(do_not_ship|needs_confirmation)":\[[^]]+\]|,"(replaced_by|cancelled_by)":"[^"]+"`),
