@@ -130,7 +130,7 @@ test('an order may have upper case, empty strings, nulls, and times with an offs
 test('the validators and the server refuse a wrong order', async () => {
   for (const fields of [
     ...['', 'x'.repeat(65), 'a\0b', '1001\n', 'a\u0085b', 0, -1, 1.5, 1e19, true, null, undefined].map((order_id) => ({ order_id })),
-    ...[' ', 'a\0b', 3, undefined].map((service) => ({ service })),
+    ...[' ', 'a\0b', 3].map((service) => ({ service })),
     { shop: 'a\x7fb' }, { metadata: { note: 'a\x1bb' } }, { ship_to: { ...shipTo, city: 'Port\0land' } },
     { label_format: 'epl' }, { buy_by: 'tomorrow' }, { parcel_no: '1' },
   ]) {
@@ -138,6 +138,8 @@ test('the validators and the server refuse a wrong order', async () => {
     assert.ok(!validators.zOrderLabelBody.safeParse(body).success, `the validator accepts ${stringify(fields)}`);
     await send('orderLabel', 400, { headers: newKey(), body });
   }
+  // The generator ignores the rule that an order needs a service unless it has a method, so only the server applies it.
+  await send('orderLabel', 400, { headers: newKey(), body: order({ service: undefined }) });
   // No pattern that works in both Go and JavaScript can name a bidirectional override, so only the server refuses it.
   await send('orderLabel', 400, { headers: newKey(), body: order({ order_id: 'a\u202eb' }) });
 });
