@@ -4,6 +4,7 @@ package e2e
 
 import (
 	"fmt"
+	"net/http"
 	"os"
 	"os/exec"
 	"slices"
@@ -66,7 +67,7 @@ func reaches(class simulator.Mode, event string) bool {
 		return class == simulator.Lookup
 	case "settle", "reconsider":
 		return class == simulator.Blind
-	case "revise", "void":
+	case "revise", "void", "stop":
 		return class != simulator.Blind
 	case "archive": // TestArchiverIsKilledAtEveryPoint
 		return false
@@ -92,6 +93,8 @@ func dieAt(t *testing.T, class simulator.Mode, event, point string) {
 		dieInAPI(s, event, point)
 	case "revise", "void":
 		dieOverLabel(s, event, point)
+	case "stop":
+		dieInStopping(s, point)
 	case "settle":
 		dieInSettling(s, point)
 	case "reconsider":
@@ -195,6 +198,28 @@ func dieOverLabel(s *stack, event, point string) {
 		s.startAPI()
 		require.NoError(s.t, void())
 	}
+	s.awaitCount(1, `SELECT count(*) FROM labels WHERE void_state = 'voided'`)
+}
+
+// dieInStopping kills the API while it stops an order that has a label. The caller's repeat must finish the stop.
+func dieInStopping(s *stack, point string) {
+	s.t.Helper()
+	p := s.broken(point, 1, s.startAPI)
+	s.startWorker()
+	_, err := s.post(s.t.Context(), p, orderOf(1))
+	require.NoError(s.t, err)
+	s.awaitCount(1, `SELECT count(*) FROM labels`)
+	stop := func() (answer, error) {
+		return s.do(s.t.Context(), "PUT", s.api().URL+"/v1/shop-order/stop?shop=&order_id=1", `{"on": true}`, "Content-Type", "application/json")
+	}
+	a, err := stop()
+	require.Error(s.t, err, "%s", a.body)
+	p.requireKilled()
+	s.startAPI()
+	a, err = stop()
+	require.NoError(s.t, err)
+	require.Contains(s.t, []int{http.StatusOK, http.StatusAccepted}, a.status, "%s", a.body)
+	s.awaitCount(1, `SELECT count(*) FROM order_stops WHERE stopped`)
 	s.awaitCount(1, `SELECT count(*) FROM labels WHERE void_state = 'voided'`)
 }
 
