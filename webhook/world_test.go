@@ -74,7 +74,8 @@ type world struct {
 	orders    int64
 	shop      string // of the next orders
 
-	// skipped is the time that [world.later] has added to the senders' clock.
+	// The senders' clock is began plus skipped. See [world.now].
+	began   time.Time
 	skipped atomic.Int64
 }
 
@@ -93,7 +94,7 @@ func newWorld(t *testing.T) *world {
 	accounts := map[string]purchase.Account{"sim": {Carrier: shop{}, Timeout: time.Second}}
 	buyer, err := box.Purchases.NewWorker(accounts)
 	require.NoError(t, err)
-	w := &world{t: t, db: db, box: box, buyer: buyer, voider: box.NewVoider(accounts), endpoints: NewEndpoints(db, nil)}
+	w := &world{t: t, db: db, box: box, buyer: buyer, voider: box.NewVoider(accounts), endpoints: NewEndpoints(db, nil), began: time.Now()}
 	w.sender = w.newSender(zaptest.NewLogger(t), loopback...)
 	w.exec(`INSERT INTO callers (caller_id) VALUES ('fulfilment'), ('returns')`)
 	return w
@@ -107,7 +108,10 @@ func (w *world) newSender(logger *zap.Logger, networks ...netip.Prefix) *Sender 
 	return s
 }
 
-func (w *world) now() time.Time { return time.Now().Add(time.Duration(w.skipped.Load())) }
+// now advances a microsecond with each reading. With real time, a pause of the machine would look like a receiver that hangs.
+func (w *world) now() time.Time {
+	return w.began.Add(time.Duration(w.skipped.Add(int64(time.Microsecond))))
+}
 
 func (w *world) exec(sql string, args ...any) {
 	w.t.Helper()
@@ -149,10 +153,12 @@ func (w *world) endpoint(url string) (uuid.UUID, string) {
 	return id, secret
 }
 
-// ring has the sender work for an endpoint until it has nothing more to do.
+// ring wakes an endpoint's courier. If the courier was idle, ring runs it until it has nothing more to do.
+// [Sender.Work] would return after a fixed time, which a slow machine can reach.
 func (w *world) ring(id uuid.UUID) {
-	w.t.Helper()
-	require.NoError(w.t, w.sender.Work(w.t.Context(), job(jobs.SendEvents{EndpointID: id})))
+	if c := w.sender.courier(id); c.wake() {
+		c.run(w.t.Context())
+	}
 }
 
 // later lets all that is waited for come.
