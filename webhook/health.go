@@ -166,8 +166,18 @@ func (h *health) fail(t *try, v *verdict) {
 		h.lanes[t.lane()].allowance++ // A working receiver has rejected the event again, which says nothing new.
 	}
 	if !v.accepted && !h.acceptedAt.After(t.began) && (!retry || h.failures > 0) {
-		if v.failure = &t.answer; h.probing() {
+		if v.failure = &t.answer; h.probing() && !h.sentWith(t) {
 			v.rest = probeRetries.Delay(h.failures)
 		}
 	}
+}
+
+// sentWith reports whether a request that began with t is still open. A probe has failed only when all its requests have.
+func (h *health) sentWith(t *try) bool {
+	for other := range h.open {
+		if other.began.Equal(t.began) {
+			return true
+		}
+	}
+	return false
 }

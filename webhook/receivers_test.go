@@ -265,3 +265,18 @@ func TestAnOverloadedReceiverGetsFewerRequests(t *testing.T) {
 		})
 	}
 }
+
+// A probe has several events, and a handler usually refuses faster than it accepts.
+func TestAQuickRefusalDoesNotRestAnEndpointThatAcceptsTheSameProbe(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		fixedAt := time.Now().Add(5 * time.Minute)
+		good := func(e *simulated) bool { return !e.created.Before(fixedAt) }
+		s := simulate(t, model{latency: 200 * time.Millisecond, fails: func(e *simulated) (int, bool) {
+			return http.StatusInternalServerError, !good(e)
+		}}, 1, 0)
+		s.run(5*time.Minute, 1)
+		s.run(2*time.Minute, 1)
+		s.requireDelivered(fixedAt, fixedAt.Add(time.Minute), longestRest+5*time.Second, good)
+	})
+}
