@@ -119,13 +119,15 @@ func drillWorkersFirst(t *testing.T, s *site) {
 }
 
 // drillRollBack returns to the previous release with parked orders and a call in flight, although the manual rules that out.
-// Orders must be accepted and wait, and each must be bought once after the next upgrade.
+// Orders must be accepted and wait, and each must be bought once after the next upgrade. A stop must hold throughout.
 func drillRollBack(t *testing.T, s *site) {
 	released := s.Tree
 	s.buy(stack.SimKind.Order(1))
 	s.SwitchTo(stack.Current)
 	s.Restart(stack.Current)
 	s.buy(stack.SimKind.Order(2))
+	stopped := stack.SimKind.Order(9)
+	require.Equal(t, http.StatusOK, s.Send(http.MethodPut, s.URL+"/v1/shop-order/stop?shop=&order_id=9", stack.Order{Body: `{"on": true}`}).Status)
 	parked, open := ordersWithOptions(), stack.SimKind.Order(3).With("carrier", `"b"`)
 	s.operate(0, "api", "accounts", "pause", "a")
 	s.AwaitTrue(`(SELECT paused_at FROM carrier_accounts WHERE carrier = 'a') < now() - interval '1 second'`)
@@ -138,11 +140,13 @@ func drillRollBack(t *testing.T, s *site) {
 	s.operate(0, "api", "accounts", "resume", "a")
 
 	s.Restart(released)
+	require.Equal(t, http.StatusInternalServerError, s.Post(stopped).Status, "the release knows no stops, and its caller must retry")
 	require.Equal(t, http.StatusAccepted, s.Post(stack.SimKind.Order(4)).Status)
 	requireRefused(s, append(slices.Collect(maps.Keys(parked)), open, stack.SimKind.Order(4))...)
 	require.Len(t, s.ledger(), 3)
 
 	s.Restart(stack.Current)
+	require.Equal(t, "order_stopped", s.Post(stopped).Field("code"))
 	s.buy(open)
 	s.buy(stack.SimKind.Order(4))
 	requireAsOrdered(s, parked)
