@@ -17,13 +17,16 @@ import (
 // batchConcurrency fills a group commit and leaves admission capacity for other requests.
 const batchConcurrency = 100
 
+// Batch is the orders of one request. If ValidateOnly is true, all of them are only checked.
+type Batch struct {
+	Items        []*Item
+	ValidateOnly bool
+}
+
 // Item is one order of a batch. It ends with either a Result or an Err.
 type Item struct {
 	Key  string
 	Body []byte
-
-	// ValidateOnly is true if the whole batch is only checked.
-	ValidateOnly bool
 
 	Result Result
 	Err    error
@@ -31,25 +34,25 @@ type Item struct {
 
 // DecodeBatch splits a batch into at least one item, without decoding the orders. An item with an
 // invalid envelope has its Err set.
-func DecodeBatch(body []byte) ([]*Item, error) {
+func DecodeBatch(body []byte) (Batch, error) {
 	fields, err := strictjson.Envelope(body, "orders", "validate_only")
 	if err != nil {
-		return nil, err
+		return Batch{}, err
 	}
 	validateOnly := fields["validate_only"]
 	if validateOnly != nil && !strings.ContainsRune("tfn", rune(validateOnly.Kind())) {
-		return nil, strictjson.Invalid("/validate_only", "must be true or false")
+		return Batch{}, strictjson.Invalid("/validate_only", "must be true or false")
 	}
 	var items []*Item
 	for _, element := range strictjson.SplitArray(fields["orders"], MaxBatchOrders) {
-		item := &Item{ValidateOnly: validateOnly.Kind() == 't'}
+		item := &Item{}
 		item.Err = item.decode(element)
 		items = append(items, item)
 	}
 	if len(items) == 0 {
-		return nil, BatchSizeError()
+		return Batch{}, BatchSizeError()
 	}
-	return items, nil
+	return Batch{Items: items, ValidateOnly: validateOnly.Kind() == 't'}, nil
 }
 
 // BatchSizeError returns the error for a batch with no orders or too many.
@@ -89,14 +92,14 @@ func (i *Item) SetBody(body []byte) error {
 
 // SubmitBatch submits or checks the items that have no Err. They run concurrently, except that the first of those which share a key
 // or a parcel wins.
-func (s *Service) SubmitBatch(ctx context.Context, callerID, requestID string, items []*Item) {
-	items = slices.DeleteFunc(slices.Clone(items), func(item *Item) bool { return item.Err != nil })
+func (s *Service) SubmitBatch(ctx context.Context, callerID, requestID string, batch Batch) {
+	items := slices.DeleteFunc(slices.Clone(batch.Items), func(item *Item) bool { return item.Err != nil })
 	orders := make([]*vetted, len(items))
 	for i, item := range items {
 		orders[i] = &vetted{request: Request{CallerID: callerID, RequestID: requestID, Key: item.Key, Body: item.Body}}
 	}
 	concurrently(orders, func(o *vetted) { s.vet(ctx, o) })
-	if slices.ContainsFunc(items, func(item *Item) bool { return item.ValidateOnly }) {
+	if batch.ValidateOnly {
 		s.check(ctx, orders...)
 	} else {
 		for _, round := range rounds(orders) {

@@ -5,7 +5,6 @@ import (
 	"maps"
 	"math"
 	"slices"
-	"strings"
 	"uuid"
 
 	"waybill/carrier"
@@ -239,12 +238,7 @@ func (v version) pieceLeft(piece int) bool {
 	return v.left() && (v.label.Pieces == "" || piece < len(v.label.Histories) && v.label.Histories[piece].Scan().State == carrier.Scanned)
 }
 
-func (v version) obstacles() (all shippable.Obstacles) {
-	for _, o := range strings.Fields(value(v.label).Standing.Obstacles) {
-		all = append(all, shippable.Obstacle(o))
-	}
-	return all
-}
+func (v version) obstacles() shippable.Obstacles { return value(v.label).Standing.AllObstacles() }
 
 // verdict returns the verdict on the version's piece with a parcel number.
 func (v version) verdict(n int64, stopped bool) Verdict {

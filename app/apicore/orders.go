@@ -22,16 +22,16 @@ func (c *Core) AdmitOrder(callerID string) error {
 }
 
 // SubmitBatch submits a batch of at least one item. [Core.AdmitOrder] has counted the first against the rate limit.
-func (c *Core) SubmitBatch(ctx context.Context, callerID, requestID string, items []*order.Item) {
-	for _, item := range items[1:] {
+func (c *Core) SubmitBatch(ctx context.Context, callerID, requestID string, batch order.Batch) {
+	for _, item := range batch.Items[1:] {
 		if err := c.Limits.Take(callerID); err != nil {
 			item.Err = err
 		}
 	}
 	ctx, cancel := context.WithTimeout(ctx, StoreTimeout)
 	defer cancel()
-	c.Orders.SubmitBatch(ctx, callerID, requestID, items)
-	for _, item := range items {
+	c.Orders.SubmitBatch(ctx, callerID, requestID, batch)
+	for _, item := range batch.Items {
 		item.Body = nil // The request may wait for its labels after it has released its [Reservation].
 	}
 }

@@ -1,8 +1,6 @@
 package console
 
 import (
-	"strings"
-
 	"waybill/carrier"
 	"waybill/order/records"
 	"waybill/outbox/shippable"
@@ -65,10 +63,10 @@ func verdictOf(p records.Parcel, label *labelView) verdict {
 	case label == nil:
 		return verdict{Tone: "bad", Title: "This order has no label to ship."}
 	}
-	var obstacles shippable.Obstacles
+	obstacles := label.Standing.AllObstacles()
 	var reasons []string
-	for o := range strings.FieldsSeq(label.Standing.Obstacles) {
-		obstacles, reasons = append(obstacles, shippable.Obstacle(o)), append(reasons, obstacleReasons[shippable.Obstacle(o)])
+	for _, o := range obstacles {
+		reasons = append(reasons, obstacleReasons[o])
 	}
 	switch {
 	case p.Scanned:

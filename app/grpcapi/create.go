@@ -46,7 +46,6 @@ func (s *server) batchCreateLabels(
 	items, submitted := make([]*order.Item, len(orders)), make([]bool, len(orders))
 	for i, o := range orders {
 		items[i] = newItem(o.GetRequestId(), o.GetOrder())
-		items[i].ValidateOnly = req.GetValidateOnly()
 		submitted[i] = items[i].Err == nil
 		// The call may wait for a long time, so it keeps only what the response repeats.
 		if o.Order = nil; len(o.GetRequestId()) > envelopeSize {
@@ -57,7 +56,7 @@ func (s *server) batchCreateLabels(
 		}
 	}
 	c.elements.release()
-	s.SubmitBatch(context.WithoutCancel(ctx), c.Caller.ID, c.RequestID, items)
+	s.SubmitBatch(context.WithoutCancel(ctx), c.Caller.ID, c.RequestID, order.Batch{Items: items, ValidateOnly: req.GetValidateOnly()})
 	c.memory.Release()
 
 	results := make([]*waybillv1.BatchResult, len(items))

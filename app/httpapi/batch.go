@@ -53,16 +53,16 @@ func (a *api) submitBatch(w http.ResponseWriter, r *request) error {
 	if err != nil {
 		return err
 	}
-	items, err := order.DecodeBatch(body)
+	batch, err := order.DecodeBatch(body)
 	if err != nil {
 		return err
 	}
-	a.core.SubmitBatch(r.Context(), r.caller.ID, r.id, items)
+	a.core.SubmitBatch(r.Context(), r.caller.ID, r.id, batch)
 	r.memory.Release()
 
-	results := make([]batchResult, len(items))
+	results := make([]batchResult, len(batch.Items))
 	var waiting sync.WaitGroup
-	for i, item := range items {
+	for i, item := range batch.Items {
 		waiting.Go(func() { results[i] = a.batchResult(*r, item, started) })
 	}
 	waiting.Wait()
@@ -71,7 +71,7 @@ func (a *api) submitBatch(w http.ResponseWriter, r *request) error {
 			w.Header().Set("Preference-Applied", result.waited)
 		}
 	}
-	if seconds := batchRetryAfter(items, results); seconds > 0 {
+	if seconds := batchRetryAfter(batch.Items, results); seconds > 0 {
 		w.Header().Set("Retry-After", strconv.Itoa(seconds))
 	}
 	return writeJSON(w, http.StatusOK, batchResponse{results})

@@ -14,11 +14,17 @@ type Standing struct {
 	HeldByOperator           bool
 }
 
+// AllObstacles returns the field Obstacles as a list.
+func (s Standing) AllObstacles() (all Obstacles) {
+	for o := range strings.FieldsSeq(s.Obstacles) {
+		all = append(all, Obstacle(o))
+	}
+	return all
+}
+
 // CanStopParcel reports whether cancelling the label's order would stop its parcel, which no cancellation has stopped yet.
 func (s Standing) CanStopParcel() bool {
-	return !slices.ContainsFunc(strings.Fields(s.Obstacles), func(o string) bool {
-		return Obstacles{Replaced, BeingReplaced, Cancelled}.Has(Obstacle(o))
-	})
+	return !slices.ContainsFunc(s.AllObstacles(), Obstacles{Replaced, BeingReplaced, Cancelled}.Has)
 }
 
 // StandingOf returns SQL for a label's [Standing], as JSON.
