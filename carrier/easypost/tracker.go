@@ -55,8 +55,9 @@ func (a *Adapter) Histories(ctx context.Context, parcels []carrier.ParcelRef) ([
 	case !trackers.IsArray():
 		return nil, carrierhttp.ErrUnreadableTracking
 	}
+	byNumber := carrierhttp.ByNumber(trackers, "tracking_code")
 	return carrierhttp.Histories(parcels, func(parcel carrier.ParcelRef) (results []carrierhttp.TrackingResult) {
-		for _, tracker := range trackers.Array() {
+		for _, tracker := range byNumber[parcel.TrackingNo] {
 			if follows(tracker, parcel) {
 				results = append(results, readTracker(tracker))
 			}
@@ -68,7 +69,7 @@ func (a *Adapter) Histories(ctx context.Context, parcels []carrier.ParcelRef) ([
 // follows is false for the tracker of an older shipment whose number the carrier has used again.
 func follows(tracker gjson.Result, p carrier.ParcelRef) bool {
 	id, tracked := shipmentID(p), tracker.Get("shipment_id").Str
-	return tracker.Get("tracking_code").Str == p.TrackingNo && (tracked == "" || tracked == id || !shipmentPattern.MatchString(id))
+	return tracked == "" || tracked == id || !shipmentPattern.MatchString(id)
 }
 
 func readTracker(tracker gjson.Result) carrierhttp.TrackingResult {

@@ -51,12 +51,11 @@ func (a *Adapter) Histories(ctx context.Context, parcels []carrier.ParcelRef) ([
 	case !tracked.IsArray():
 		return nil, carrierhttp.ErrUnreadableTracking
 	}
+	byNumber := carrierhttp.ByNumber(tracked, "trackingNumber")
 	return carrierhttp.Histories(parcels, func(parcel carrier.ParcelRef) (results []carrierhttp.TrackingResult) {
-		for _, result := range tracked.Array() {
-			if result.Get("trackingNumber").Str == parcel.TrackingNo {
-				for _, row := range result.Get("trackResults").Array() { // FedEx may show one parcel in several rows.
-					results = append(results, readRow(row))
-				}
+		for _, result := range byNumber[parcel.TrackingNo] {
+			for _, row := range result.Get("trackResults").Array() { // FedEx may show one parcel in several rows.
+				results = append(results, readRow(row))
 			}
 		}
 		return results

@@ -53,11 +53,10 @@ func (a *Adapter) Histories(ctx context.Context, parcels []carrier.ParcelRef) ([
 	case !details.IsArray():
 		return nil, carrierhttp.ErrUnreadableTracking
 	}
+	byNumber := carrierhttp.ByNumber(details, "trackingNumber")
 	return carrierhttp.Histories(parcels, func(parcel carrier.ParcelRef) (results []carrierhttp.TrackingResult) {
-		for _, detail := range details.Array() {
-			if detail.Get("trackingNumber").Str == parcel.TrackingNo {
-				results = append(results, readTrackingDetail(detail))
-			}
+		for _, detail := range byNumber[parcel.TrackingNo] {
+			results = append(results, readTrackingDetail(detail))
 		}
 		return results
 	}), nil

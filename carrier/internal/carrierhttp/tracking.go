@@ -50,3 +50,13 @@ func (a Answer) TrackingBody() gjson.Result {
 	}
 	return gjson.ParseBytes(a.Body)
 }
+
+// ByNumber groups the elements of an array by the tracking number in one of their fields, so that a batch is scanned only once.
+func ByNumber(array gjson.Result, field string) map[string][]gjson.Result {
+	groups := map[string][]gjson.Result{}
+	for _, element := range array.Array() {
+		number := element.Get(field).Str
+		groups[number] = append(groups[number], element)
+	}
+	return groups
+}

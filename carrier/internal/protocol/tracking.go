@@ -52,11 +52,10 @@ func (a *Client) Histories(ctx context.Context, parcels []carrier.ParcelRef) ([]
 	case !tracked.IsArray():
 		return nil, carrierhttp.ErrUnreadableTracking
 	}
+	byNumber := carrierhttp.ByNumber(tracked, "tracking_no")
 	return carrierhttp.Histories(parcels, func(parcel carrier.ParcelRef) (results []carrierhttp.TrackingResult) {
-		for _, p := range tracked.Array() {
-			if p.Get("tracking_no").Str == parcel.TrackingNo {
-				results = append(results, readTracked(p))
-			}
+		for _, p := range byNumber[parcel.TrackingNo] {
+			results = append(results, readTracked(p))
 		}
 		return results
 	}), nil
