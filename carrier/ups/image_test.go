@@ -12,6 +12,7 @@ import (
 	"io"
 	"math/rand/v2"
 	"regexp"
+	"slices"
 	"strconv"
 	"testing"
 
@@ -129,18 +130,26 @@ func TestConversionKeepsThePixelsOfEverySize(t *testing.T) {
 
 func TestConversionKeepsThePixelsOfEveryPalette(t *testing.T) {
 	t.Parallel()
+	var greys color.Palette
+	for level := range 256 {
+		greys = append(greys, color.Gray{Y: uint8(level)})
+	}
+	inverted := slices.Clone(greys)
+	slices.Reverse(inverted)
 	for name, tt := range map[string]struct {
 		palette color.Palette
 		bits    int
 	}{
-		"black first":      {color.Palette{color.Black, color.White}, 1},
-		"one colour":       {color.Palette{color.White}, 1},
-		"repeated colours": {color.Palette{color.White, color.Black, color.Black, color.White, color.Black}, 1},
-		"transparent":      {color.Palette{color.Transparent, color.Black}, 1},
-		"grey":             {color.Palette{color.White, color.Black, color.Gray{Y: 0x80}}, 8},
-		"nearly white":     {color.Palette{color.Gray{Y: 0xfe}, color.Black}, 8},
-		"nearly black":     {color.Palette{color.White, color.Gray{Y: 1}}, 8},
-		"red":              {color.Palette{color.White, color.RGBA{R: 0xff, A: 0xff}}, 8},
+		"black first":          {color.Palette{color.Black, color.White}, 1},
+		"one colour":           {color.Palette{color.White}, 1},
+		"repeated colours":     {color.Palette{color.White, color.Black, color.Black, color.White, color.Black}, 1},
+		"transparent":          {color.Palette{color.Transparent, color.Black}, 1},
+		"grey":                 {color.Palette{color.White, color.Black, color.Gray{Y: 0x80}}, 8},
+		"nearly white":         {color.Palette{color.Gray{Y: 0xfe}, color.Black}, 8},
+		"nearly black":         {color.Palette{color.White, color.Gray{Y: 1}}, 8},
+		"every grey":           {greys, 8},
+		"every grey, inverted": {inverted, 8},
+		"red":                  {color.Palette{color.White, color.RGBA{R: 0xff, A: 0xff}}, 8},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()

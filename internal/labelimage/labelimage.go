@@ -5,7 +5,6 @@ package labelimage
 import (
 	"bytes"
 	"image"
-	"image/color"
 	"slices"
 )
 
@@ -38,59 +37,6 @@ func pageWidth(width, height int) int {
 		return width
 	}
 	return 0
-}
-
-// Upright returns the image as it looks on white paper, turned clockwise if it is wider than it is high.
-func Upright(img image.Image) *image.Gray {
-	src := indexed(img)
-	var levels [256]byte
-	for i, c := range src.Palette {
-		levels[i] = onWhite(c)
-	}
-	// first is the offset in src of the result's top left pixel. right and down are the steps to a pixel's neighbours.
-	width, height := src.Rect.Dx(), src.Rect.Dy()
-	first, right, down := 0, 1, src.Stride
-	if width > height {
-		first, right, down = (height-1)*src.Stride, -src.Stride, 1
-		width, height = height, width
-	}
-	upright := image.NewGray(image.Rect(0, 0, width, height))
-	for y := range height {
-		pixels, offset := row(upright, y), first+y*down
-		for x := range pixels {
-			pixels[x] = levels[src.Pix[offset]]
-			offset += right
-		}
-	}
-	return upright
-}
-
-// onWhite returns the level of grey that a colour has on white paper.
-func onWhite(c color.Color) byte {
-	r, g, b, alpha := c.RGBA()
-	return byte(((19595*r+38470*g+7471*b)>>16 + 0xffff - alpha) >> 8) //nolint:gosec // The colour is premultiplied, so the sum has 16 bits.
-}
-
-// indexed returns the image with one byte per pixel. It shares the pixels of a paletted or grey image.
-func indexed(img image.Image) *image.Paletted {
-	greys := make(color.Palette, 256)
-	for i := range greys {
-		greys[i] = color.Gray{Y: byte(i)}
-	}
-	switch img := img.(type) {
-	case *image.Paletted:
-		return img
-	case *image.Gray:
-		return &image.Paletted{Pix: img.Pix, Stride: img.Stride, Rect: img.Rect, Palette: greys}
-	}
-	bounds := img.Bounds()
-	flat := image.NewPaletted(bounds, greys)
-	for y := bounds.Min.Y; y < bounds.Max.Y; y++ {
-		for x := bounds.Min.X; x < bounds.Max.X; x++ {
-			flat.SetColorIndex(x, y, onWhite(img.At(x, y)))
-		}
-	}
-	return flat
 }
 
 // Crop returns an upright label that is exactly 4 inches wide. It is 6 inches long, unless there is content below

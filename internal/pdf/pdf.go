@@ -3,7 +3,6 @@ package pdf
 
 import (
 	"bytes"
-	"compress/zlib"
 	"fmt"
 	"image"
 	"strings"
@@ -27,14 +26,10 @@ func Images(paper Paper, images ...*image.Gray) []byte {
 	var pages []page
 	for _, img := range images {
 		samples, bits := labelimage.Samples(img)
-		var pixels bytes.Buffer
-		w, _ := zlib.NewWriterLevel(&pixels, zlib.BestSpeed) // The level is valid, and writing to a buffer cannot fail.
-		_, _ = w.Write(samples)
-		_ = w.Close()
 		pages = append(pages, page{
 			Paper: paper, content: fmt.Appendf(nil, "%g 0 0 %g 0 0 cm /I1 Do", paper.Width, paper.Height), category: "/XObject << /I1",
 			resource: stream(fmt.Sprintf("/Subtype /Image /Width %d /Height %d /ColorSpace /DeviceGray /BitsPerComponent %d /Filter /FlateDecode ",
-				img.Rect.Dx(), img.Rect.Dy(), bits), pixels.Bytes()),
+				img.Rect.Dx(), img.Rect.Dy(), bits), labelimage.Deflate(samples)),
 		})
 	}
 	return file(pages...)

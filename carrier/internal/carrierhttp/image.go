@@ -2,7 +2,6 @@ package carrierhttp
 
 import (
 	"bytes"
-	"compress/zlib"
 	"encoding/binary"
 	"hash/crc32"
 	"image"
@@ -48,13 +47,10 @@ func PNG(img *image.Gray) carrier.Document {
 //
 //nolint:gosec // The sizes fit 32 bits, because an image has at most labelimage.MaxPixels.
 func oneBitPNG(size image.Point, samples []byte) []byte {
-	var pixels bytes.Buffer
-	w, _ := zlib.NewWriterLevel(&pixels, zlib.BestSpeed) // The level is valid, and writing to a buffer cannot fail.
+	rows := make([]byte, 0, len(samples)+size.Y)
 	for row := range slices.Chunk(samples, len(samples)/size.Y) {
-		_, _ = w.Write([]byte{0}) // The row has no filter.
-		_, _ = w.Write(row)
+		rows = append(append(rows, 0), row...) // The 0 says that the row has no filter.
 	}
-	_ = w.Close()
 
 	file := []byte("\x89PNG\r\n\x1a\n")
 	addChunk := func(name string, data []byte) {
@@ -65,7 +61,7 @@ func oneBitPNG(size image.Point, samples []byte) []byte {
 	header := binary.BigEndian.AppendUint32(nil, uint32(size.X))
 	header = binary.BigEndian.AppendUint32(header, uint32(size.Y))
 	addChunk("IHDR", append(header, 1, 0, 0, 0, 0)) // One bit, greyscale, deflate, standard filters, not interlaced.
-	addChunk("IDAT", pixels.Bytes())
+	addChunk("IDAT", labelimage.Deflate(rows))
 	addChunk("IEND", nil)
 	return file
 }
