@@ -89,6 +89,7 @@ func TestAnOrdersPageShowsItsStopAndItsReturns(t *testing.T) {
 		SELECT coalesce(order_text, order_id::text), shop, caller_id, 0, true, 2, now() FROM label_intents`)
 	require.Contains(t, lead.get("/orders/"+id).body, stopped)
 	require.Contains(t, lead.get("/orders/"+id).body, isReturn)
+	require.Equal(t, "info: This is a return label, which the customer may use.", lead.verdict(id), "the outbound parcel must not seem free to ship")
 	f.exec(`UPDATE order_stops SET stopped = false`)
 	require.NotContains(t, lead.get("/orders/"+id).body, stopped)
 }

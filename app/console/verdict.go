@@ -118,6 +118,8 @@ func clearance(p records.Parcel, label *labelView) verdict {
 		return verdict{"warn", "Check this parcel before it ships.", reasons}
 	case label.Test:
 		return verdict{Tone: "info", Title: "This is a test label, which cannot ship a real parcel."}
+	case p.Return: // The outbound parcel has the same number, and may be stopped.
+		return verdict{Tone: "info", Title: "This is a return label, which the customer may use."}
 	}
 	return verdict{Tone: "good", Title: "This parcel may ship."}
 }

@@ -277,5 +277,13 @@ test('every box gets one label, and a stopped parcel stays stopped', async (t) =
   await see('Open form 1');
   assert.deepEqual((await page.locator('#stopped code').allInnerTexts()).sort(), [first.tracking_no, held.tracking_no].sort());
   await inspect('boxes-manifest');
+
+  // The application stops a whole order, and then sends its customer a return label.
+  await app.order(order(7), 25);
+  await app.stopOrder(order(7));
+  const sendBack = await app.order({ ...order(7), label_version: 2, return: true, ship_from: order(7).ship_to, ship_to: order(6).ship_to }, 25);
+  await search(sendBack.tracking_no);
+  for (const text of ['has stopped this whole order', /^Return$/]) await see(text);
+  await inspect('boxes-order-stopped');
   assert.deepEqual(problems, []);
 });

@@ -74,6 +74,13 @@ export async function startWaybill(args, env = {}) {
       if (!response.ok && response.status !== 422) throw new Error(await response.text());
       return response.json();
     },
+    // Stops a shop's whole order, as the application that has placed it.
+    async stopOrder({ shop, order_id }) {
+      const response = await fetch(new URL(`/v1/shop-order/stop?${new URLSearchParams({ shop, order_id })}`, url), {
+        method: 'PUT', headers: { Authorization: `Bearer ${orderKey}`, 'Content-Type': 'application/json' }, body: JSON.stringify({ on: true }),
+      });
+      if (!response.ok) throw new Error(await response.text());
+    },
     // Makes the simulator's next purchase go wrong.
     async fail(fault) {
       const response = await fetch(`http://${simulator}/_sim/faults`, { method: 'PUT', body: JSON.stringify({ rules: [{ fault, count: 1 }] }) });
