@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"time"
 	"uuid"
@@ -18,6 +19,7 @@ import (
 	"waybill/outbox/jobs"
 	"waybill/outbox/machine"
 	"waybill/outbox/purchase"
+	"waybill/test/rig"
 	"waybill/test/testdb"
 )
 
@@ -91,11 +93,28 @@ func TestAStopRacesWithOrdersAndPurchases(t *testing.T) {
 	require.Equal(t, seller.sold, w.account.voided, "every label that was sold is void")
 }
 
-// waitForLock returns once another session waits for a lock of the given kind.
-func (w *warehouse) waitForLock(kind string) {
-	require.Eventually(w.t, func() bool {
-		return testdb.Value[bool](w.t, w.db, `SELECT count(*) > 0 FROM pg_stat_activity WHERE datname = current_database() AND wait_event = $1`, kind)
-	}, time.Minute, time.Millisecond)
+// overlap starts first, and holds it up at a table. It then starts second, and lets both finish once second waits for the order's lock.
+func (w *warehouse) overlap(table string, first, second func() error) {
+	blocker, err := w.db.Begin(w.t.Context())
+	require.NoError(w.t, err)
+	defer func() { _ = blocker.Rollback(w.t.Context()) }() // A failed test must release the connection too.
+	w.ok(blocker.Exec(w.t.Context(), `LOCK `+table))
+	var running errgroup.Group
+	start := func(work func() error, lock string) {
+		var ended atomic.Bool
+		running.Go(func() error {
+			defer ended.Store(true)
+			return work()
+		})
+		rig.Await(w.t, "a session waits for a lock", func() bool {
+			require.False(w.t, ended.Load(), "it has not waited for the %s lock", lock)
+			return testdb.Value[bool](w.t, w.db, `SELECT count(*) > 0 FROM pg_stat_activity WHERE datname = current_database() AND wait_event = $1`, lock)
+		})
+	}
+	start(first, "relation")
+	start(second, "advisory")
+	require.NoError(w.t, blocker.Rollback(w.t.Context()))
+	require.NoError(w.t, running.Wait())
 }
 
 func (w *warehouse) stopFirstOrder() error {
@@ -118,31 +137,13 @@ func (w *warehouse) orderExpecting(want accept.AnswerKind) func() error {
 func TestAStopCancelsAnOrderThatCommitsMeanwhile(t *testing.T) {
 	t.Parallel()
 	w := newWarehouse(t, 1)
-	blocker, err := w.db.Begin(t.Context())
-	require.NoError(t, err)
-	w.ok(blocker.Exec(t.Context(), `LOCK river_job`)) // The order waits with its intent inserted.
-	var running errgroup.Group
-	running.Go(w.orderExpecting(accept.Accepted))
-	w.waitForLock("relation")
-	running.Go(w.stopFirstOrder)
-	w.waitForLock("advisory")
-	require.NoError(t, blocker.Rollback(t.Context()))
-	require.NoError(t, running.Wait())
+	w.overlap("river_job", w.orderExpecting(accept.Accepted), w.stopFirstOrder) // The order waits with its intent inserted.
 	require.Equal(t, "cancelled", testdb.Value[string](t, w.db, `SELECT end_reason FROM label_intents`))
 }
 
 func TestAnOrderIsRefusedByAStopThatCommitsMeanwhile(t *testing.T) {
 	t.Parallel()
 	w := newWarehouse(t, 1)
-	blocker, err := w.db.Begin(t.Context())
-	require.NoError(t, err)
-	w.ok(blocker.Exec(t.Context(), `LOCK audit_log`)) // The stop waits with its flag written.
-	var running errgroup.Group
-	running.Go(w.stopFirstOrder)
-	w.waitForLock("relation")
-	running.Go(w.orderExpecting(accept.Stopped))
-	w.waitForLock("advisory")
-	require.NoError(t, blocker.Rollback(t.Context()))
-	require.NoError(t, running.Wait())
+	w.overlap("audit_log", w.stopFirstOrder, w.orderExpecting(accept.Stopped)) // The stop waits with its flag written.
 	require.Zero(t, testdb.Value[int](t, w.db, `SELECT count(*) FROM idempotency_keys`))
 }
