@@ -129,9 +129,19 @@ func (in *installation) wasCold(request string, s statement, limit cost) bool {
 	if request == periodic || !s.Plan.cost().within(cost{limit.buffers + catalogBuffers, limit.rows}) {
 		return false
 	}
-	in.get(request)
-	repeats := slices.DeleteFunc(in.log.take(in.t), func(r statement) bool { return r.SQL != s.SQL })
+	repeats := slices.DeleteFunc(in.repeat(request), func(r statement) bool { return r.SQL != s.SQL })
 	return len(repeats) > 0 && !slices.ContainsFunc(repeats, func(r statement) bool { return !r.Plan.cost().within(limit) })
+}
+
+// repeat returns the statements of a further run of a request. One that is not a path writes, and so needs another order.
+func (in *installation) repeat(request string) []statement {
+	if strings.HasPrefix(request, "/") {
+		in.get(request)
+		return in.log.take(in.t)
+	}
+	measured := map[string][]statement{}
+	in.measureShopOrder(measured)
+	return measured[request]
 }
 
 // checkWave sends the morning's first wave, while the statistics say that the queues are empty. A statement may read
