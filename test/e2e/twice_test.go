@@ -32,6 +32,9 @@ type operation struct {
 
 	// told is what every repeat is told.
 	told string
+
+	// showsProgress is true if a 202 has the state at that moment, so that two of them may differ.
+	showsProgress bool
 }
 
 type need int
@@ -65,6 +68,10 @@ var operations = map[string]operation{
 	"void": {
 		needs: aLabel, method: http.MethodDelete, path: "/v1/labels/LABEL",
 		leaves: "v1 purchased, revision 3, voided; charged 1, given back 1", told: "200",
+	},
+	"stop": {
+		needs: aLabel, method: http.MethodPut, path: "/v1/shop-order/stop?shop=&order_id=PARCEL", body: `{"on": true}`,
+		leaves: "v1 purchased, revision 3, voided; charged 1, given back 1", told: "200", showsProgress: true,
 	},
 	"reprint": {
 		needs: aLabel, method: http.MethodPost, path: "/v1/labels", body: `{"label_version": 2, "void_previous": true, ORDER}`,
@@ -220,7 +227,7 @@ func (d *trial) ask(times int) {
 		if done {
 			require.Equal(t, d.told, a.said(), "%s, once it is done", d.name)
 		}
-		if _, heard := d.heard[a.status]; !heard {
+		if _, heard := d.heard[a.status]; !heard || d.showsProgress && a.status == http.StatusAccepted {
 			d.heard[a.status] = a
 		}
 		require.Equal(t, string(d.heard[a.status].body), string(a.body), "two answers to %s", d.name)
