@@ -71,7 +71,7 @@ func onWhite(c color.Color) byte {
 	return byte(((19595*r+38470*g+7471*b)>>16 + 0xffff - alpha) >> 8) //nolint:gosec // The colour is premultiplied, so the sum has 16 bits.
 }
 
-// turned returns the image turned clockwise. It moves blocks of 8 by 8 pixels, which is several times faster than moving single ones.
+// turned returns the image turned clockwise. It moves blocks of 8 by 8 pixels, which is faster than moving single ones.
 func turned(src *image.Gray) *image.Gray {
 	width, height := src.Rect.Dy(), src.Rect.Dx()
 	out := image.NewGray(image.Rect(0, 0, width, height))
