@@ -1,7 +1,6 @@
 package query
 
 import (
-	"strings"
 	"time"
 	"uuid"
 
@@ -62,6 +61,6 @@ const rfc3339 = `'YYYY-MM-DD"T"HH24:MI:SS"Z"'`
 // CoveredByRevision reports whether the label's revision covers all that it shows. A manifest, a scan, a cancellation, another
 // version or a change of the accounts does not raise the revision, so that it cannot fail a caller's conditional update.
 func (l *Label) CoveredByRevision() bool {
-	return l.ManifestID == uuid.Nil() && l.Scan.State == "" && !l.Standing.HasVersions && !strings.Contains(l.Standing.Obstacles, string(shippable.Cancelled)) &&
-		!strings.Contains(l.Standing.Obstacles, string(shippable.Test))
+	obstacles := l.Standing.AllObstacles()
+	return l.ManifestID == uuid.Nil() && l.Scan.State == "" && !l.Standing.HasVersions && !obstacles.Has(shippable.Cancelled) && !obstacles.Has(shippable.Test)
 }
