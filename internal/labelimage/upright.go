@@ -22,7 +22,7 @@ func grey(img image.Image) *image.Gray {
 	width, height := bounds.Dx(), bounds.Dy()
 	flat := &image.Gray{Stride: width, Rect: image.Rect(0, 0, width, height)}
 	src, levels := indexed(img)
-	if levels == ramp && src.Stride == width { // UPS's palette is the ramp.
+	if levels == ramp && src.Stride == width { // UPS's palette is the ramp [recorded].
 		flat.Pix = src.Pix[:width*height]
 		return flat
 	}

@@ -133,7 +133,8 @@ func (in *installation) wasCold(request string, s statement, limit cost) bool {
 	return len(repeats) > 0 && !slices.ContainsFunc(repeats, func(r statement) bool { return !r.Plan.cost().within(limit) })
 }
 
-// repeat returns the statements of a further run of a request. One that is not a path writes, and so needs another order.
+// repeat returns the statements of a further run of a request. The requests of measureShopOrder have names instead of paths,
+// and need another order.
 func (in *installation) repeat(request string) []statement {
 	if strings.HasPrefix(request, "/") {
 		in.get(request)
